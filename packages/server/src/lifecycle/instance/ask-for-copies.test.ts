@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { History } from '@quorate/storage';
+import { foundCluster, type History } from '@quorate/storage';
 import { defaultConfig } from '../../config/index.ts';
 import type { MemberStanding } from '../../contracts/healing.ts';
 import type { LogPosition } from '../../contracts/peer-report.ts';
 import type { RestartVerdict } from '../../datadir/evidence/restart-verdict.ts';
+import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { memberOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
 import { askForCopies, type CopySearch } from './ask-for-copies.ts';
 
@@ -17,15 +18,17 @@ interface Scene {
   readonly peers: Record<number, Partial<MemberStanding>>;
   readonly known?: readonly number[];
   readonly listed?: readonly number[];
+  readonly clusterId?: bigint;
   readonly forked?: boolean;
   readonly config?: Partial<CopySearch['config']>;
   readonly hasClosed?: boolean;
 }
 
 function verdictIn({ peers, known = [1, 2, 3], listed = known, ...scene }: Scene): Promise<RestartVerdict> {
+  const { clusterId = 9n } = scene;
   const member = {
     memberId: 1n,
-    clusterId: 9n,
+    clusterId,
     membership: { members: () => known.map((id) => memberOf(id)) },
     agreement: { history: () => OWN, isForeign: () => scene.forked === true },
   } as unknown as CopySearch['member'];
@@ -34,10 +37,10 @@ function verdictIn({ peers, known = [1, 2, 3], listed = known, ...scene }: Scene
     const [, fields] = Object.entries(peers).find(([id]) => `${peerUrlsOf(Number(id))}` === `${urls}`) ?? [];
     const members = listed.map((id) => memberOf(id));
     return fields
-      ? standingOf(members, { history: OWN, committed: LAST, ...fields })
+      ? standingOf(members, { clusterId, history: OWN, committed: LAST, ...fields })
       : { kind: 'silent', reason: '' };
   };
-  const config = { ...defaultConfig(), initialCluster, ...scene.config };
+  const config = { ...defaultConfig(), name: 'm1', initialCluster, ...scene.config };
   return askForCopies({ member, config, ask }, scene.hasClosed ? undefined : LAST);
 }
 
@@ -50,6 +53,8 @@ const recoveredAt = (last: LogPosition): Partial<MemberStanding> => ({
 const GO = { history: undefined, committed: undefined, hasQuorum: undefined };
 const BEHIND = { committed: { index: 9, term: 2 }, hasQuorum: false };
 const ONLY_ITSELF = `m1=${peerUrlsOf(1)}`;
+const HEALING = { initialCluster: ONLY_ITSELF, selfHeal: {} as never };
+const { clusterId: FOUNDED } = foundCluster(parseInitialCluster(ONLY_ITSELF), 'etcd-cluster', 'm1');
 
 const SCENES: Record<string, [RestartVerdict, Scene]> = {
   'the others serve': ['exit', { peers: both({}) }],
@@ -88,6 +93,19 @@ const SCENES: Record<string, [RestartVerdict, Scene]> = {
   'its flags would found a cluster of one': [
     'wait',
     { peers: both({}), config: { initialCluster: ONLY_ITSELF } },
+  ],
+  'it heals, but its flags would found another cluster': ['wait', { peers: both({}), config: HEALING }],
+  'it heals, and the cluster that it founded alone would dial it': [
+    'exit',
+    { peers: both({}), config: HEALING, clusterId: FOUNDED },
+  ],
+  'it heals, but the cluster that it founded alone has removed it': [
+    'wait',
+    { peers: both({}), config: HEALING, clusterId: FOUNDED, listed: [2, 3] },
+  ],
+  'it heals, and its flags do not list it': [
+    'exit',
+    { peers: both({}), config: { ...HEALING, name: 'other' } },
   ],
   'its flags found no cluster': [
     'exit',

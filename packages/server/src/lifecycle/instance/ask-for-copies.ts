@@ -1,4 +1,5 @@
 // Asks the peers of a member without its files whether they have its writes, and derives its `RestartVerdict`.
+import { foundCluster } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
@@ -8,13 +9,19 @@ import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { hasWritesOf, type RestartVerdict } from '../../datadir/evidence/restart-verdict.ts';
 import { pointFor } from '../../datadir/evidence/unrecovered-writes.ts';
 import { votersOf } from '../working-voters.ts';
-import { listedUrls } from './membership-warning.ts';
+import { listedIn } from './membership-warning.ts';
 
 export interface CopySearch {
   readonly member: Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'agreement'>;
   readonly config: Pick<
     ServerConfig,
-    'initialCluster' | 'initialClusterState' | 'selfHeal' | 'join' | 'discovery'
+    | 'name'
+    | 'initialCluster'
+    | 'initialClusterToken'
+    | 'initialClusterState'
+    | 'selfHeal'
+    | 'join'
+    | 'discovery'
   >;
   ask(peerURLs: readonly string[]): Promise<Standing>;
 }
@@ -40,17 +47,26 @@ export async function askForCopies(search: CopySearch, last?: LogPosition): Prom
   const goPeers = peers.filter(
     ({ standing }) => standing.committed === undefined && standing.members.some(({ id }) => id === memberId),
   );
-  if (![...holders, ...goPeers].some(({ urls }) => preventsFounding(search.config, urls))) return 'wait';
+  if (![...holders, ...goPeers].some((peer) => preventsFounding(search, peer))) return 'wait';
   const serving = [...holders, ...goPeers].filter(({ standing }) => standing.hasQuorum !== false);
   if (serving.some(({ standing }) => votersOf(standing, serving).hasQuorum)) return 'exit';
   return holders.length > 0 ? 'offer' : 'wait';
 }
 
-/** Whether a start on an empty directory would hear of the member at these URLs, or found no cluster anyway. */
-function preventsFounding(config: CopySearch['config'], urls: readonly string[]): boolean {
-  const { initialCluster, initialClusterState, selfHeal, join, discovery } = config;
-  const foundsFromFlags = initialClusterState === 'new' && !selfHeal && !join && discovery.kind === 'none';
-  return !foundsFromFlags || sharesUrl(urls, listedUrls(initialCluster));
+/** Whether a start on an empty directory would hear of this peer, or found no cluster anyway. */
+function preventsFounding({ config, member }: CopySearch, { urls, standing }: Peer): boolean {
+  const { name, initialClusterState, initialClusterToken, selfHeal, join, discovery } = config;
+  const initial = listedIn(config.initialCluster);
+  const foundsFromFlags =
+    initialClusterState === 'new' && !join && discovery.kind === 'none' && initial.has(name);
+  if (!foundsFromFlags || sharesUrl(urls, [...initial.values()].flat())) return true;
+  // --self-heal listens first, but only to the cluster that its flags describe.
+  const isDialled = standing.members.some(({ id }) => id === member.memberId);
+  return (
+    selfHeal !== undefined &&
+    isDialled &&
+    foundCluster(initial, initialClusterToken, name).clusterId === member.clusterId
+  );
 }
 
 /** Also asks the members that the peers list now, because the cluster may have gone on without this member. */

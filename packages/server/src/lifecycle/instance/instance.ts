@@ -178,8 +178,9 @@ export class RunningInstance implements Instance {
     const { config, logger, platform, callers, state } = this.#parts;
     const network = this.#network;
     // An empty member that joins gets all its data from the leader, and the start is idle anyway, so prepare to receive a store.
-    if (config.initialClusterState === 'existing' && platform.disk.stat(this.#paths.walDir) === undefined)
-      network.expectStore();
+    const { identity } = config.origin ?? {};
+    const joins = identity ? identity.founding === undefined : config.initialClusterState === 'existing';
+    if (joins && platform.disk.stat(this.#paths.walDir) === undefined) network.expectStore();
     if (config.archive !== undefined)
       this.#archive = await prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
     await this.#ports.open(

@@ -154,10 +154,10 @@ test('empty members found a cluster once they have listened, and offer that only
   await world.pass(LISTEN_MS - 1);
   assert.deepEqual([world.state.name, world.reception?.standing().founds], ['waiting', PLAN.clusterId]);
   await world.pass(1);
-  const { origin, initialClusterState } = outcome.value!.settings;
+  const { origin } = outcome.value!.settings;
   assert.deepEqual(
-    [origin?.identity?.founding, origin?.foundedWith, initialClusterState, world.state.name],
-    [PLAN, ['2', '3'], 'new', 'founding'],
+    [origin?.identity?.founding, origin?.foundedWith, world.state.name],
+    [PLAN, ['2', '3'], 'founding'],
   );
   assert.equal(world.logged(/new identity/), 0);
 
@@ -177,7 +177,7 @@ test('a record alone does not keep a member from founding a cluster', async (t) 
   const world = setUp(t);
   world.setHistory(HISTORY);
   world.peersAreEmpty();
-  assert.equal((await world.attempt()).settings.initialClusterState, 'new');
+  assert.equal((await world.attempt()).settings.origin?.identity?.founding, PLAN);
 });
 
 test('a caller from the planned cluster delays the founding for as long as it is remembered', async (t) => {
@@ -220,7 +220,7 @@ test('a cluster is founded only if the archive was empty after the last wait', a
 
   const empty = setUp(t, { archiveHoldsData: async () => false });
   empty.peersAreEmpty();
-  assert.equal((await empty.attempt()).settings.initialClusterState, 'new');
+  assert.equal((await empty.attempt()).settings.origin?.identity?.founding, PLAN);
 });
 
 test('a silent archive delays the founding, without end only with --self-heal, and a stop founds nothing', async (t) => {
@@ -258,8 +258,8 @@ test('data is set aside only after its member was removed and a learner was adde
   await world.pass(SURVEY_INTERVAL_MS);
   assert.deepEqual(world.changes, ['remove via 2', 'remove via 3', 'addLearner via 3', 'addLearner via 2']);
   assert.deepEqual(
-    [world.data(), outcome.value?.settings.initialClusterState, world.state.reason],
-    [SET_ASIDE, 'existing', 'catching up as the learner 7'],
+    [world.data(), outcome.value?.settings.origin?.identity?.memberId, world.state.reason],
+    [SET_ASIDE, 7n, 'catching up as the learner 7'],
   );
   assert.deepEqual(
     [/evidence remove a member/, /evidence set data aside/, /needs a new identity/].map(world.logged),

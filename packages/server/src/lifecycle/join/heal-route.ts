@@ -43,8 +43,6 @@ export class HealRoute implements Route {
     await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
     const { mayReplace, isAssigned } = parts;
-    // Without --self-heal the flag keeps its value, which tells `askForCopies` whether a start without files would found a cluster.
-    const founds = mayReplace ? origin.identity?.founding !== undefined : parts.mayFound;
     const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {
@@ -57,10 +55,7 @@ export class HealRoute implements Route {
       isFollowing = true;
     };
     return {
-      settings: {
-        origin: { ...origin, isAssigned, onOpened },
-        initialClusterState: founds ? 'new' : 'existing',
-      },
+      settings: { origin: { ...origin, isAssigned, onOpened } },
       reportsEarlyFailure: !mayReplace,
       complete: async (learner) => {
         watch.end();
