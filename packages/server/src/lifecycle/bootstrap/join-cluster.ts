@@ -6,9 +6,9 @@ import type { FoundedCluster } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
+import { hasStarted } from '../../datadir/evidence/authority.ts';
 import type { MemberHost } from '../../member/host.ts';
 import { retryWhileUnresolved } from '../../peer/discovery/unresolved.ts';
-import { replacementAdvice } from '../../state/membership/replacement.ts';
 import { type InitialCluster, parseInitialCluster } from '../../state/membership/urls.ts';
 import {
   clusterVersionText,
@@ -17,6 +17,7 @@ import {
   SERVER_VERSION,
   type Version,
 } from '../../state/membership/version.ts';
+import { lostData } from '../../state/membership/wrong-history.ts';
 import { sameAddresses, unresolvedNames } from './resolve.ts';
 
 /** Timeouts for querying a cluster that must exist, and one that may not. */
@@ -216,7 +217,10 @@ async function checkVersions(
   }
 }
 
-/** Refuses to found a cluster that is running with this member in it: its data has been lost. @throws FatalError (rejects) */
+/**
+ * For a founder that has made no survey. A discovery service rejects a second registration, but the member cannot tell that from
+ * its own repeated request. @throws FatalError (rejects)
+ */
 export async function checkNotBootstrapped(
   seeker: Seeker,
   initial: InitialCluster,
@@ -226,9 +230,5 @@ export async function checkNotBootstrapped(
   if (urls.length === 0) return;
   const cluster = await seeker.inquirer.members(urls, BOOTSTRAPPED_TIMEOUT_MS);
   const member = cluster?.members.find(({ id }) => id === founding.local.id);
-  if (member !== undefined && member.clientURLs.length > 0) {
-    throw new FatalError(
-      `member ${hex64(founding.local.id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(member.id)}`,
-    );
-  }
+  if (member !== undefined && hasStarted(member)) throw new FatalError(lostData(member.id).message);
 }

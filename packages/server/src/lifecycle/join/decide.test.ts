@@ -462,6 +462,19 @@ test('without --self-heal, an empty member takes only a place that has never bee
   );
 });
 
+test('a member whose data is gone is told to replace itself only through a quorum', () => {
+  assert.match(
+    outcome(seeing(member(), silent, DEFAULTS)),
+    /^exit.*otherwise replace it: run "etcdctl member remove/,
+  );
+  assert.match(
+    outcome(seeing(member({ hasQuorum: false }), silent, DEFAULTS)),
+    /^exit.*Mount its volume.*has no quorum\. Start its other members.*Only once it has a quorum.*member remove/,
+  );
+  const lost = member({ hasQuorum: false, sickCauses: ['files-lost'] });
+  assert.match(outcome(seeing(lost, silent, DEFAULTS)), /^exit.*save a snapshot of each now/);
+});
+
 test('a copy starts if a peer without a quorum has recorded its move', () => {
   const source = { ...named('a')[0]!, peerURLs: url('old') };
   const copy = { ...DEFAULTS, unusable: new RelocatedData(source, 'a copy') };

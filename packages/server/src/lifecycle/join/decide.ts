@@ -14,8 +14,8 @@ import {
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
-import { ALL_MOVED_ADVICE, replacementAdvice, shellWord } from '../../state/membership/replacement.ts';
-import { duplicate, setUrlBack } from '../../state/membership/wrong-history.ts';
+import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
+import { duplicate, lostData, setUrlBack } from '../../state/membership/wrong-history.ts';
 import { abilityIn, votersOf } from '../working-voters.ts';
 import {
   type Decision,
@@ -124,9 +124,16 @@ function keepIdentity(seen: Observation, others: readonly Peer[], quorate: reado
   const { id } = plan.local;
   const running = others.filter(isRunning);
   const ownIn = ({ standing }: RunningPeer) => standing.members.find((member) => member.id === id);
-  if (running.map(ownIn).some((own) => own !== undefined && hasStarted(own))) {
-    const reason = `member ${hex64(id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(id, 'Mount its volume if that is missing; otherwise replace it')}`;
-    return { action: 'exit', reason };
+  const knowing = running.find(({ standing }) =>
+    standing.members.some((one) => one.id === id && hasStarted(one)),
+  );
+  if (knowing !== undefined) {
+    const mount = 'Mount its volume if that is missing';
+    const lead =
+      withQuorum(running).length > 0
+        ? `${mount}; otherwise replace it`
+        : `${mount}. Its ${noQuorum(seen, knowing)}. Only once it has a quorum, replace this one`;
+    return { action: 'exit', reason: lostData(id, lead).message };
   }
   // Without a quorum the list may be outdated, and empty members might outvote those that have the data.
   const via = quorate.find(({ standing }) => standing.clusterId === plan.clusterId);

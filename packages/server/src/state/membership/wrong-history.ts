@@ -105,10 +105,10 @@ export function forked(peers: readonly bigint[], rescue: string): WrongHistoryEr
   );
 }
 
-export function lostData(id: bigint): WrongHistoryError {
+export function lostData(id: bigint, lead?: string): WrongHistoryError {
   return new WrongHistoryError(
     'lost-data',
-    `member ${hex64(id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(id)}`,
+    `member ${hex64(id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(id, lead)}`,
   );
 }
 
