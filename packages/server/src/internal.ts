@@ -47,8 +47,8 @@ export { listenAll } from './lifecycle/instance/listeners.ts';
 export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';
 export { createShared } from './lifecycle/instance/shared.ts';
 export { archivedMember } from './lifecycle/instance/start-archive.ts';
-export { HealRoute } from './lifecycle/join/heal-route.ts';
 export type { RunningPeer } from './lifecycle/join/observation.ts';
+export { SurveyRoute } from './lifecycle/join/survey-route.ts';
 export type { HealNetwork, Reception, Seeds } from './lifecycle/parts.ts';
 export { checkFirstStart } from './lifecycle/recover/first-start.ts';
 export {

@@ -19,10 +19,10 @@ import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
 import { createShared, type Shared } from './instance/shared.ts';
 import { RealHealNetwork } from './join/heal-network.ts';
-import { HealRoute } from './join/heal-route.ts';
 import { deleteJoinRecord } from './join/join-record.ts';
 import { joinRoute } from './join/join-route.ts';
-import type { HealParts } from './parts.ts';
+import { SurveyRoute } from './join/survey-route.ts';
+import type { RouteParts } from './parts.ts';
 import type { Host, Route } from './route.ts';
 import { LifecycleState } from './state.ts';
 import { Supervisor } from './supervisor.ts';
@@ -109,7 +109,7 @@ function chooseRoute(
 ): Route<RunningInstance> {
   const { selfHeal, join, archive } = config;
   const { logger, state } = shared;
-  const parts: HealParts = {
+  const parts: RouteParts = {
     mayReplace: selfHeal !== undefined,
     isAssigned: selfHeal === undefined && isAssigned(config),
     name: config.name,
@@ -129,7 +129,7 @@ function chooseRoute(
   };
   return (
     (join && joinRoute({ config, settings: join, logger, state })) ??
-    new HealRoute(parts, selfHeal?.whenRemoved ?? 'fail')
+    new SurveyRoute(parts, selfHeal?.whenRemoved ?? 'fail')
   );
 }
 

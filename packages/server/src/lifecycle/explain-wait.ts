@@ -7,7 +7,7 @@ import type { MemberApi } from '../contracts/member-api.ts';
 import { sharesUrl } from '../datadir/evidence/authority.ts';
 import { ALL_MOVED_ADVICE } from '../state/membership/replacement.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
-import type { HealParts } from './parts.ts';
+import type { RouteParts } from './parts.ts';
 
 type Waiter = Pick<MemberApi, 'memberId' | 'membership' | 'leaderId' | 'agreement' | 'witnessStatus'>;
 
@@ -65,7 +65,7 @@ export function describeWait(
 
 /** @returns a function that stops the reports */
 export function explainWait(
-  { clock, logger, state, peerURLs }: Pick<HealParts, 'clock' | 'logger' | 'state' | 'peerURLs'>,
+  { clock, logger, state, peerURLs }: Pick<RouteParts, 'clock' | 'logger' | 'state' | 'peerURLs'>,
   member: Waiter,
   links: PeerLinks,
 ): () => void {

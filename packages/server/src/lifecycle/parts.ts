@@ -38,7 +38,7 @@ export interface HealNetwork {
   disconnect(): void;
 }
 
-export interface HealParts extends Permits {
+export interface RouteParts extends Permits {
   readonly name: string;
   /** --initial-advertise-peer-urls */
   readonly peerURLs: readonly string[];

@@ -9,7 +9,7 @@ import {
   SLOW_SURVEY_INTERVAL_MS,
   SURVEY_INTERVAL_MS,
 } from './limits.ts';
-import type { HealParts } from './parts.ts';
+import type { RouteParts } from './parts.ts';
 import type { LifecycleState } from './state.ts';
 
 export class RetryPacer {
@@ -27,7 +27,7 @@ export class RetryPacer {
       logger,
       state,
       mayReplace = true,
-    }: Pick<HealParts, 'clock' | 'logger' | 'state'> & Partial<Permits>,
+    }: Pick<RouteParts, 'clock' | 'logger' | 'state'> & Partial<Permits>,
     log: (reason: string) => void = (reason) =>
       logger.warn(mayReplace ? 'self-heal: waiting' : NOT_SERVING, { reason }),
   ) {

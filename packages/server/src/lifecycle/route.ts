@@ -73,7 +73,7 @@ export interface Attempt {
   end?(): void;
 }
 
-/** etcd's bootstrap flags, --join or --self-heal. */
+/** An unfinished --join has a route of its own. Every other start takes the `SurveyRoute`. */
 export interface Route<I extends Instance = Instance> {
   /** @throws the context's failure (rejects), unless another attempt may succeed; FatalError if a person must decide */
   next(context: AttemptContext<I>): Promise<Attempt>;

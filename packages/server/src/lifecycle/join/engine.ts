@@ -6,7 +6,7 @@ import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { parseMemberUrls } from '../../state/membership/urls.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 import type { RetryPacer } from '../retry-pacer.ts';
 import type { Learner } from '../route.ts';
 
@@ -36,7 +36,7 @@ export async function addLearner(
  * @throws the signal's reason (rejects); any error of `request` but `NotYet`
  */
 export async function promote(
-  { peerURLs, state }: Pick<HealParts, 'peerURLs' | 'state'>,
+  { peerURLs, state }: Pick<RouteParts, 'peerURLs' | 'state'>,
   learner: Learner,
   pacer: RetryPacer,
   signal: AbortSignal,

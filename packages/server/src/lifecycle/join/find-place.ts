@@ -20,7 +20,7 @@ import {
   MAX_LEARNED_PEERS,
 } from '../limits.ts';
 import { checkRoomBeside, setAside, watchAbsentFiles } from '../local-data.ts';
-import type { HealParts, Seeds } from '../parts.ts';
+import type { RouteParts, Seeds } from '../parts.ts';
 import { surveyMember, surveyWrites } from '../recover/survey.ts';
 import { survivorChoice } from '../recover/survivor-watch.ts';
 import { RetryPacer } from '../retry-pacer.ts';
@@ -40,7 +40,7 @@ export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
  * @throws FatalError (rejects) if a person must decide; the signal's reason
  */
 export async function findPlace(
-  parts: HealParts,
+  parts: RouteParts,
   unusable: UnusableData | undefined,
   signal: AbortSignal,
 ): Promise<MemberOrigin | undefined> {
@@ -75,7 +75,7 @@ export async function findPlace(
 }
 
 class Search {
-  readonly #parts: HealParts;
+  readonly #parts: RouteParts;
   readonly #unusable: UnusableData | undefined;
   readonly #stored: StoredHistory | undefined;
   readonly #token: string;
@@ -96,7 +96,7 @@ class Search {
   /** The last writes in this member's WAL. They are read once, and only if a peer has reported a recovery. */
   #log: Pick<Observation, 'writes'> | undefined;
 
-  constructor(parts: HealParts, unusable: UnusableData | undefined) {
+  constructor(parts: RouteParts, unusable: UnusableData | undefined) {
     this.#parts = parts;
     this.#unusable = unusable;
     this.#stored = unusable && readRecordIfIntact(parts.disk, parts.paths)?.history;

@@ -5,13 +5,13 @@ import { hex64, sleep } from '@quorate/base';
 import { MOVE_SILENCE_MS, objectionTo, permit } from '../../datadir/evidence/gate.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { MOVE_WATCH_INTERVAL_MS } from '../limits.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 import type { Instance } from '../route.ts';
 import { MoveEvidence } from './move-evidence.ts';
 
 /** Runs until the member is reachable or has stopped. Never rejects. @param formerUrls those at which it last served */
 export async function followMove(
-  parts: HealParts,
+  parts: RouteParts,
   memberId: bigint,
   formerUrls: readonly string[],
   current: () => Instance | undefined,

@@ -6,9 +6,9 @@ import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
 import { readRecordIfIntact, updateRecordInBackground } from '../../datadir/record.ts';
 import type { MemberRecord } from '../../datadir/record-fields.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 
-type Parts = Pick<HealParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
+type Parts = Pick<RouteParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
 
 /** A damaged record is left for the start to report. */
 const homeOf = ({ disk, paths }: Parts): MemberRecord['home'] => readRecordIfIntact(disk, paths)?.home;

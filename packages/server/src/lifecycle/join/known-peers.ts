@@ -5,9 +5,9 @@
 
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { JoinFile } from '../../datadir/join-file.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 
-type Parts = Pick<HealParts, 'disk' | 'paths' | 'peerURLs'>;
+type Parts = Pick<RouteParts, 'disk' | 'paths' | 'peerURLs'>;
 
 const fileOf = ({ disk, paths }: Parts) => new JoinFile(disk, paths, 'self-heal-peers');
 

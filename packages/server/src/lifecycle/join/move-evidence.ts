@@ -2,7 +2,7 @@
 import { compareHistories } from '@quorate/storage';
 import { lists, sharesUrl } from '../../datadir/evidence/authority.ts';
 import type { Step } from '../../datadir/evidence/gate.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 import type { Instance } from '../route.ts';
 
 export interface Move {
@@ -12,12 +12,12 @@ export interface Move {
 }
 
 export class MoveEvidence {
-  readonly #parts: HealParts;
+  readonly #parts: RouteParts;
   readonly #formerUrls: readonly string[];
   #silentSinceMs: number | undefined;
 
   /** @param formerUrls those at which the member last served */
-  constructor(parts: HealParts, formerUrls: readonly string[]) {
+  constructor(parts: RouteParts, formerUrls: readonly string[]) {
     this.#parts = parts;
     this.#formerUrls = formerUrls;
   }

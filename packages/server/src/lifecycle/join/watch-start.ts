@@ -9,7 +9,7 @@ import {
 } from '../../datadir/evidence/authority.ts';
 import { readHistory } from '../../datadir/record.ts';
 import { START_WATCH_INTERVAL_MS } from '../limits.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 import { survivorAdvice } from '../recover/survivor-watch.ts';
 import type { AttemptContext, Instance } from '../route.ts';
 import { judgeStart } from './judge-start.ts';
@@ -19,7 +19,7 @@ export interface StartWatch {
   end(): void;
 }
 
-export function watchStart(parts: HealParts, { fail, instance }: AttemptContext<Instance>): StartWatch {
+export function watchStart(parts: RouteParts, { fail, instance }: AttemptContext<Instance>): StartWatch {
   const { clock, disk, paths, network } = parts;
   let state: 'idle' | 'watching' | 'over' = 'idle';
   const look = async (identity: OpenedIdentity): Promise<void> => {

@@ -7,7 +7,6 @@ import type { ServerConfig } from '@quorate/server/internal';
 import {
   type DataPaths,
   forcesNewCluster,
-  HealRoute,
   type Instance,
   type InstanceEvents,
   LifecycleState,
@@ -18,6 +17,7 @@ import {
   recoverMember,
   type Standing,
   Supervisor,
+  SurveyRoute,
 } from '@quorate/server/internal';
 import { Draw } from '../draw.ts';
 import { SimClock } from '../sim-clock.ts';
@@ -207,7 +207,7 @@ export class Machine {
     };
     new Supervisor({
       state,
-      route: new HealRoute(parts, 'wait'),
+      route: new SurveyRoute(parts, 'wait'),
       host: { open: ({ origin }, events, replaced) => this.#open(origin, events, replaced !== undefined) },
       onFatal: exit,
     })

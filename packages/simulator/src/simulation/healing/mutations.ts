@@ -33,7 +33,7 @@ const FOUND = "{ action: 'found', cluster: seen.plan, foundedWith: [] }";
 export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a member with data does not restart',
-    'join/heal-route',
+    'join/survey-route',
     '|| hasData(parts.disk, parts.paths)',
     '|| false',
     'wipe',
@@ -62,7 +62,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'the learner is not promoted',
-    'join/heal-route',
+    'join/survey-route',
     'if (!learner.member.isLearner())',
     'if (true)',
     'wipe',
@@ -163,14 +163,14 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a member that has moved keeps its old peer URL',
-    'join/heal-route',
+    'join/survey-route',
     'if (!isFollowing)',
     'if (false)',
     'move',
   ),
   mutation(
     'a copy with the name of its source takes its place',
-    'join/heal-route',
+    'join/survey-route',
     'directory = judgeDirectory(parts)',
     "directory = 'original'",
     'copyElsewhere',

@@ -58,7 +58,7 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     "an operator's learner promotes itself",
-    'lifecycle/join/heal-route',
+    'lifecycle/join/survey-route',
     'if (!isJoining(parts))',
     'if (false)',
     'found 0; add 1 learner',

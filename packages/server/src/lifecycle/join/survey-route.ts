@@ -5,7 +5,7 @@ import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts
 import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { asUnusable, expectWalDirectory, lacksStore, setAsideDirectories } from '../local-data.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
 import { withQuorum } from './decide.ts';
@@ -16,12 +16,12 @@ import { homeUrls, judgeDirectory, recordHome } from './home.ts';
 import { forgetPeers, isJoining } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
 
-export class HealRoute implements Route {
-  readonly #parts: HealParts;
+export class SurveyRoute implements Route {
+  readonly #parts: RouteParts;
   readonly #whenRemoved: 'wait' | 'fail';
   #homeWrites = Promise.resolve();
 
-  constructor(parts: HealParts, whenRemoved: 'wait' | 'fail') {
+  constructor(parts: RouteParts, whenRemoved: 'wait' | 'fail') {
     this.#parts = parts;
     this.#whenRemoved = whenRemoved;
   }

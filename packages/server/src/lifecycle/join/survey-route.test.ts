@@ -21,12 +21,12 @@ import {
   SURVEY_INTERVAL_MS,
 } from '../limits.ts';
 import { setAsideDirectories } from '../local-data.ts';
-import type { HealNetwork, HealParts, Reception } from '../parts.ts';
+import type { HealNetwork, Reception, RouteParts } from '../parts.ts';
 import type { Attempt, Instance } from '../route.ts';
 import { historyOf, memberOf, outcomeOf, peerUrlsOf, standingOf, testProcess } from '../testing/fixtures.ts';
-import { HealRoute } from './heal-route.ts';
 import { homeUrls } from './home.ts';
 import { isJoining, knownPeers } from './known-peers.ts';
+import { SurveyRoute } from './survey-route.ts';
 
 const HISTORY = historyOf(1);
 const DAMAGED = new UnusableData('damaged log', 'the WAL is damaged');
@@ -36,7 +36,7 @@ const added = (isLearner: boolean): ClusterMember =>
 
 function setUp(
   t: TestContext,
-  settings: Partial<HealParts> & { hasSeparateWal?: boolean; whenRemoved?: 'fail' } = {},
+  settings: Partial<RouteParts> & { hasSeparateWal?: boolean; whenRemoved?: 'fail' } = {},
 ) {
   const own = testProcess(t, settings);
   const world = {
@@ -91,7 +91,7 @@ function setUp(
       Object.assign(find(1n)!, { peerURLs });
     },
   } as unknown as Instance;
-  const route = new HealRoute(
+  const route = new SurveyRoute(
     {
       ...own,
       network,
