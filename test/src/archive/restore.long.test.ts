@@ -1,12 +1,21 @@
 // A directory archive with real members: exact restores, encryption, undo, and a learner in a Go cluster.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import { archiveHoldsData } from '@quorate/server/internal';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { freePort } from '../harness/process.ts';
 import { GO_ETCD, missing } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { goCtl } from '../snapshot/tools.ts';
@@ -126,6 +135,19 @@ test('encrypted objects open with age, and only with their key', {
   ];
   assert.match(await run('etcd', mistyped, 1), /cannot encrypt to --archive-recipient/);
   assert.equal(existsSync(`${directory}/no`), false);
+  // On an empty volume, the member would otherwise wait for its peer first.
+  mkdirSync(`${directory}/no`);
+  const [client, own, other] = await Promise.all(
+    [1, 2, 3].map(async () => `http://127.0.0.1:${await freePort()}`),
+  );
+  const waiting = [
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${own}`,
+    `--initial-advertise-peer-urls=${own}`,
+    `--initial-cluster=default=${own},other=${other}`,
+  ];
+  assert.match(await run('etcd', [...mistyped, ...waiting], 1), /cannot encrypt to --archive-recipient/);
 
   const cluster = await TestCluster.start({
     kinds: ['ours'],

@@ -1,6 +1,5 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
 
-import { existsSync } from 'node:fs';
 import { type FatalError, systemClock, systemRandom } from '@quorate/base';
 import { exemptFromWatchdog, nodeDisk } from '@quorate/host';
 import { createMetrics } from '../api/ops/metrics.ts';
@@ -46,9 +45,18 @@ export async function assembleServer(
   const metrics = createMetrics(tls.expiries, state, tls.reloadFailures);
   metrics.bindSettings(config);
   const isRestored = await exemptFromWatchdog(() => restoreCopiedSnapshot(config, logger));
-  await checkRecipients(config);
-  const route = chooseRoute(config, { logger, tls, metrics, state });
-  const observers = await startRequestObservers(config, metrics.audit, logger);
+  // It starts before the member, which may wait long for its peers, so that a wrong recipient is reported at once.
+  const recipients = config.archive?.recipients ?? [];
+  const encryption = recipients.length === 0 ? undefined : await EncryptionThread.start(recipients);
+  let route: Route<RunningInstance>;
+  let observers: Awaited<ReturnType<typeof startRequestObservers>>;
+  try {
+    route = chooseRoute(config, { logger, tls, metrics, state });
+    observers = await startRequestObservers(config, metrics.audit, logger);
+  } catch (error) {
+    await encryption?.close();
+    throw error;
+  }
   const profiling = config.enablePprof
     ? await (await import('./instance/profiling.ts')).startProfiling(logger)
     : undefined;
@@ -61,20 +69,15 @@ export async function assembleServer(
       state,
       requestObserver: observers.observer,
       profilePages: profiling?.pages,
+      encrypt: encryption?.encrypt,
     }),
     { isRestored },
   );
   const close = (): Promise<void> => {
     profiling?.close();
-    return observers.close();
+    return observers.close().finally(() => encryption?.close());
   };
   return { supervisor: new Supervisor({ host, route, state, onFatal }), close };
-}
-
-/** An empty member may wait long for its peers before it opens the archive. @throws FatalError (rejects) */
-async function checkRecipients({ archive, dataDir }: ServerConfig): Promise<void> {
-  if (archive === undefined || archive.recipients.length === 0 || existsSync(dataDir)) return;
-  await (await EncryptionThread.start(archive.recipients)).close();
 }
 
 function createHost(

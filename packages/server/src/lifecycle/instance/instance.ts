@@ -182,7 +182,7 @@ export class RunningInstance implements Instance {
     const joins = identity ? identity.founding === undefined : config.initialClusterState === 'existing';
     if (joins && platform.disk.stat(this.#paths.walDir) === undefined) network.expectStore();
     if (config.archive !== undefined)
-      this.#archive = await prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
+      this.#archive = prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
     await this.#ports.open(
       (request, response) => {
         if (request.url?.startsWith('/raft/stream/') && callers.size < MAX_CALLERS)

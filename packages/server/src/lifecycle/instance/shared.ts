@@ -22,6 +22,8 @@ export interface Shared {
   readonly requestObserver: RequestObserver | undefined;
   /** With --enable-pprof. */
   readonly profilePages?: ((parts: InstanceParts, member: Member, queues: FairQueues) => Pages) | undefined;
+  /** With --archive-recipient. */
+  readonly encrypt?: ((plain: Uint8Array) => Promise<Uint8Array>) | undefined;
   readonly snapshots: SnapshotReceiveCounters;
   readonly resyncs: ResyncAttempts;
   /** The hex IDs of the members that have opened a stream to this process. */

@@ -1,6 +1,6 @@
 // Connects the archive's uploader to a member.
 
-import type { Clock } from '@quorate/base';
+import { assert, type Clock } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
 import type { ArchiveSettings } from '../../config/archive-settings.ts';
 import type { Logger } from '../../contracts/logger.ts';
@@ -10,7 +10,6 @@ import { readRecordIfIntact, updateRecordInBackground } from '../../datadir/reco
 import type { ApplySettings } from '../../maintenance/archive/format/manifest.ts';
 import { NO_HISTORY } from '../../maintenance/archive/format/names.ts';
 import type { ArchivedMember } from '../../maintenance/archive/upload/archived-member.ts';
-import { EncryptionThread } from '../../maintenance/archive/upload/encryption-thread.ts';
 import { EntryBuffer } from '../../maintenance/archive/upload/entry-buffer.ts';
 import { objectWriter } from '../../maintenance/archive/upload/object-writer.ts';
 import { recipientsDigest } from '../../maintenance/archive/upload/recipients.ts';
@@ -31,17 +30,16 @@ export interface Archiving {
   close(): Promise<void>;
 }
 
-/** @throws FatalError (rejects) for an invalid recipient */
-export async function prepareArchive(
-  { config, metrics, platform }: InstanceParts,
+export function prepareArchive(
+  { config, metrics, platform, encrypt }: InstanceParts,
   { url, retentionMs, recipients }: ArchiveSettings,
   logger: Logger,
-): Promise<Archiving> {
+): Archiving {
   const { clock, random, disk, sizes } = platform;
   const { memberDir } = dataPaths(config.dataDir, config.walDir);
   const closing = new AbortController();
   const store = platform.openObjectStore(url, closing.signal);
-  const thread = recipients.length === 0 ? undefined : await EncryptionThread.start(recipients);
+  assert(recipients.length === 0 || encrypt !== undefined, 'an archive with recipients is encrypted');
   const buffer = new EntryBuffer(clock, {
     ...sizes?.archiveBuffer,
     stoppedAt: readRecordIfIntact(disk, { memberDir })?.archivePoint,
@@ -62,7 +60,7 @@ export async function prepareArchive(
         member: archivedMember(member, settings, clock),
         buffer,
         store,
-        write: objectWriter(store, thread?.encrypt, counters),
+        write: objectWriter(store, encrypt, counters),
         recipients: recipientsDigest(recipients),
         retentionMs,
         counters,
@@ -76,7 +74,6 @@ export async function prepareArchive(
     async close() {
       await uploader?.finish();
       closing.abort();
-      await thread?.close();
       const point = buffer.pointAt(buffer.lastIndex);
       if (point === undefined) return;
       await updateRecordInBackground(disk, { memberDir }, { archivePoint: point }).catch((error: Error) =>
