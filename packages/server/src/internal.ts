@@ -58,7 +58,6 @@ export {
   unusedCopyName,
 } from './lifecycle/recover/recover.ts';
 export {
-  checkQuorumIsLost,
   expectNoQuorum,
   type FormerPeers,
   NO_FORMER_PEERS,

@@ -1,13 +1,15 @@
 /** Makes the survivor of a lost quorum a cluster of one. */
 
-import { systemClock, systemRandom } from '@quorate/base';
+import { systemClock, systemRandom, utf8Text } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import {
-  checkQuorumIsLost,
+  type ClusterMember,
   type DataPaths,
   describeAloneWrites,
+  expectNoQuorum,
   type FormerPeers,
   NO_FORMER_PEERS,
+  parseMemberContext,
   type Recovery,
   recoverMember,
   type Survivor,
@@ -23,7 +25,7 @@ import type { StoppedMember } from '../stopped-member.ts';
 export async function checkSurvivor(survivor: Survivor, member: StoppedMember): Promise<FormerPeers> {
   return survivor.isRecovering
     ? NO_FORMER_PEERS
-    : checkQuorumIsLost(survivor.memberId, await memberRecords(member));
+    : expectNoQuorum(survivor.memberId, await membersOf(member), 'Start this member as usual');
 }
 
 /** What the survivor of a pair knows of the writes that the `unseen` members made alone. @throws DiskError */
@@ -53,11 +55,11 @@ export function recoverSurvivor(
   });
 }
 
-async function memberRecords({ storeDirectory }: StoppedMember): Promise<Uint8Array[]> {
+async function membersOf({ storeDirectory }: StoppedMember): Promise<ClusterMember[]> {
   const view = new StoreView(storeDirectory);
   try {
     view.pin();
-    return Array.from(view.entries('members'), ([, value]) => Uint8Array.from(value));
+    return Array.from(view.entries('members'), ([, value]) => parseMemberContext(utf8Text(value)).member);
   } finally {
     await view.close();
   }

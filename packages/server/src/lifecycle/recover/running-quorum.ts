@@ -2,7 +2,7 @@
 // they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
 
 import { type Ability, countVoters } from '@quorate/admin/voters';
-import { FatalError, utf8Text } from '@quorate/base';
+import { FatalError } from '@quorate/base';
 import { clientTls } from '@quorate/tls';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Standing } from '../../contracts/healing.ts';
@@ -11,7 +11,6 @@ import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-clus
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { askStanding } from '../../peer/requests/healing.ts';
-import { parseMemberContext } from '../../state/membership/cluster-member.ts';
 import { abilityAfterStall } from '../working-voters.ts';
 
 /** A frozen or unreachable member delays the check by this much. */
@@ -92,18 +91,9 @@ export const NO_FORMER_PEERS: FormerPeers = { unchecked: [], withoutFiles: [] };
 
 /**
  * For `etcdutl recover`. It has no certificates, so it does not verify the peers' either: a response can only stop the recovery.
- * @param records the values of the survivor's `members` bucket
+ * @param advice what to do with this member if there is a quorum
  * @throws FatalError (rejects)
  */
-export async function checkQuorumIsLost(
-  memberId: bigint,
-  records: readonly Uint8Array[],
-): Promise<FormerPeers> {
-  const members = records.map((record) => parseMemberContext(utf8Text(record)).member);
-  return expectNoQuorum(memberId, members, 'Start this member as usual');
-}
-
-/** As `checkQuorumIsLost`. @param advice what to do with this member if there is a quorum */
 export async function expectNoQuorum(
   memberId: bigint,
   members: readonly ClusterMember[],
