@@ -19,7 +19,7 @@ import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths, lockDataDir, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { discardRecord, readHistory } from '../../datadir/record.ts';
 import { stagedPath, stageSnapshot } from '../../peer/snapshot-files/install.ts';
-import { foundingOf } from './open-log.ts';
+import { foundingOf } from './founding.ts';
 
 const RESTORED_SUFFIX = '.restored';
 

@@ -35,7 +35,7 @@ import { historyOf, memberOf, outcomeOf, peerUrlsOf, testProcess } from '../test
 import { checkIdentity } from './check-identity.ts';
 import { forcesNewCluster, recordForce } from './forgotten-force.ts';
 import { joinCluster } from './join-cluster.ts';
-import { sameOnceResolved, unresolvedNames } from './resolve.ts';
+import { compareAddresses, unresolvedNames } from './resolve.ts';
 import { startFromStore } from './start-from-store.ts';
 
 const FLAGS = { name: 'm1', initialAdvertisePeerUrls: peerUrlsOf(1), initialCluster: `m1=${peerUrlsOf(1)}` };
@@ -379,10 +379,7 @@ test('URLs are the same if each stands for an address of the other list', async 
     ['http://localhost:1,http://127.0.0.1:1', 'http://127.0.0.1:1,http://127.0.0.1:2', false],
   ];
   for (const [a, b, isSame] of cases) {
-    assert.equal(
-      await sameOnceResolved(a.split(','), b.split(','), { clock: systemClock, logger: silentLogger }),
-      isSame,
-    );
+    assert.deepEqual(await compareAddresses(a.split(','), b.split(',')), { isSame, unresolved: [] });
     assert.deepEqual(await unresolvedNames(a.split(',')), []);
   }
 });

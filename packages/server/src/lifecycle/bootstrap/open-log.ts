@@ -6,13 +6,11 @@ import type { Snapshot } from '@quorate/raft';
 import {
   computeClusterId,
   type FoundedCluster,
-  foundCluster,
   type Snapshotter,
   Wal,
   type WalContents,
   type WalOptions,
 } from '@quorate/storage';
-import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
@@ -22,10 +20,9 @@ import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice
 import { readLog } from '../../datadir/read-log.ts';
 import { discardRecord } from '../../datadir/record.ts';
 import { claimWal } from '../../datadir/restored-wal.ts';
-import type { MemberHost } from '../../member/host.ts';
-import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
+import { parseInitialCluster, verifyInitialCluster } from '../../state/membership/urls.ts';
+import { foundingOf } from './founding.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
-import { sameOnceResolved } from './resolve.ts';
 import type { Startup } from './startup.ts';
 
 /** The WAL and its contents. */
@@ -145,20 +142,6 @@ async function findIdentity(startup: Startup, resuming: boolean): Promise<NewIde
   const founding = await foundingOf(seeker);
   await checkNotBootstrapped(seeker, initial, founding);
   return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
-}
-
-/** The cluster that the flags describe. @throws FatalError (rejects) */
-export async function foundingOf(
-  seeker: Pick<MemberHost, 'clock' | 'logger'> &
-    Pick<ServerConfig, 'name' | 'initialAdvertisePeerUrls' | 'initialCluster' | 'initialClusterToken'>,
-): Promise<FoundedCluster> {
-  const { name, initialAdvertisePeerUrls: peerURLs } = seeker;
-  const initial = parseInitialCluster(seeker.initialCluster);
-  const listed = initial.get(name);
-  // The same addresses under other names are fine: localhost here, 127.0.0.1 there.
-  const isSame = listed !== undefined && (await sameOnceResolved(parseMemberUrls(peerURLs), listed, seeker));
-  verifyInitialCluster(initial, name, isSame ? listed : peerURLs);
-  return foundCluster(initial, seeker.initialClusterToken, name);
 }
 
 /** @throws UnusableData if the route expected a WAL with entries */

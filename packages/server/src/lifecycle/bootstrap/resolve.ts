@@ -1,7 +1,6 @@
 // Compares lists of member URLs by the addresses that they resolve to.
 import { isIP } from 'node:net';
 import { addressesOf } from '@quorate/wire';
-import { type Retrying, retryWhileUnresolved } from '../../peer/discovery/unresolved.ts';
 
 /** The canonical spelling of a URL, and the same with each address of its host. */
 async function meanings(text: string): Promise<string[]> {
@@ -22,18 +21,12 @@ export async function unresolvedNames(urls: readonly string[]): Promise<string[]
   return names.filter((_name, at) => addresses[at]!.length === 0);
 }
 
-/** Like `sameAddresses`, but waits for names that do not resolve yet. */
-export function sameOnceResolved(
-  a: readonly string[],
-  b: readonly string[],
-  retrying: Retrying,
-): Promise<boolean> {
-  return retryWhileUnresolved(retrying, async () => {
-    // Check this first, so that a name that appears between the two steps is not taken for a mismatch.
-    const unresolved = couldMatch(a, b) ? await unresolvedNames([...a, ...b]) : [];
-    const result = await sameAddresses(a, b);
-    return { result, unresolved: result ? [] : unresolved };
-  });
+/** Like `sameAddresses`, but also names the hosts that may make the lists the same once they resolve. */
+export async function compareAddresses(a: readonly string[], b: readonly string[]) {
+  // Check this first, so that a name that appears between the two steps is not taken for a mismatch.
+  const unresolved = couldMatch(a, b) ? await unresolvedNames([...a, ...b]) : [];
+  const isSame = await sameAddresses(a, b);
+  return { isSame, unresolved: isSame ? [] : unresolved };
 }
 
 /** Whether the lists differ, but only in their hosts. */

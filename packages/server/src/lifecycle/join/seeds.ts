@@ -1,22 +1,17 @@
 // Reads --initial-cluster or the SRV records.
 import { FatalError } from '@quorate/base';
-import { foundCluster } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import { silentLogger } from '../../logging/logger.ts';
 import { type DnsResolver, dnsResolver, srvMembers } from '../../peer/discovery/dns-srv.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
-import { sameAddresses, unresolvedNames } from '../bootstrap/resolve.ts';
+import { attemptFounding, type FoundingFlags } from '../bootstrap/founding.ts';
 import type { Seeds } from '../parts.ts';
 
-type SeedConfig = Pick<
-  ServerConfig,
-  'name' | 'initialAdvertisePeerUrls' | 'initialCluster' | 'initialClusterToken' | 'discovery'
-> &
-  Partial<Pick<ServerConfig, 'selfHeal'>>;
+type SeedConfig = FoundingFlags & Pick<ServerConfig, 'discovery'> & Partial<Pick<ServerConfig, 'selfHeal'>>;
 
 /** @throws Error (rejects) while this member's name does not resolve; FatalError if the flags contradict each other */
 export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Promise<Seeds> {
-  const { name, discovery, initialClusterToken } = config;
+  const { name, discovery } = config;
   const advertised = parseMemberUrls(config.initialAdvertisePeerUrls);
   const { initialCluster, unresolved, unknownHosts, failure } =
     discovery.kind === 'srv'
@@ -45,14 +40,10 @@ export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Pro
       plan: [`this member is not in ${source}`, ...unresolved].join('; '),
     };
   }
-  const isSame = await sameAddresses(advertised, listed);
-  const unknown = isSame ? [] : await unresolvedNames([...advertised, ...listed]);
-  if (unknown.length > 0) throw new Error(`cannot resolve ${unknown.join(', ')}`);
-  verifyInitialCluster(initial, name, isSame ? listed : advertised);
+  const founding = await attemptFounding({ ...config, initialCluster });
+  if (founding.unresolved.length > 0) throw new Error(`cannot resolve ${founding.unresolved.join(', ')}`);
+  const cluster = founding.result();
   // Found nothing until all SRV records resolve, because a partial list would found a second cluster.
-  const plan =
-    unresolved.length > 0
-      ? `the SRV records are incomplete: ${unresolved.join('; ')}`
-      : foundCluster(initial, initialClusterToken, name);
+  const plan = unresolved.length > 0 ? `the SRV records are incomplete: ${unresolved.join('; ')}` : cluster;
   return { ownUrls: listed, others, plan };
 }
