@@ -26,8 +26,12 @@ async function embed(t: TestContext, dataDir: string) {
   return { member, url: member.endpoints[0] as string, staysOpen };
 }
 
-function rescue(url: string, file: string, exitCode = 0): Promise<string> {
-  return run('etcdctl', [`--endpoints=${url}`, 'snapshot', 'save', '--consistency=s', file], exitCode);
+function rescue(url: string, file: string, exitCode = 0, ...flags: string[]): Promise<string> {
+  return run(
+    'etcdctl',
+    [`--endpoints=${url}`, 'snapshot', 'save', '--consistency=s', file, ...flags],
+    exitCode,
+  );
 }
 
 async function restore(t: TestContext, file: string, ...flags: string[]): Promise<TestMember> {
@@ -120,6 +124,25 @@ test('a member whose store has failed at the end of a defragmentation is rescued
   await rescue(url, file);
   const restored = await restore(t, file);
   assert.deepEqual([await restored.get('committed'), await restored.get('logged')], ['yes', 'the last copy']);
+});
+
+test('root logs in to rescue a member whose store has failed', async (t) => {
+  const dataDir = join(scratch(t), 'data');
+  const { mock } = t.mock.method(LmdbBackend.prototype, 'setObserver');
+  const { member, url, staysOpen } = await embed(t, dataDir);
+  await member.client.put('logged', 'the last copy');
+  for (const words of ['user add root:pw', 'auth enable'])
+    await run('etcdctl', [`--endpoints=${url}`, ...words.split(' ')]);
+  remove(dataDir);
+  (mock.calls[0]!.this as { fail(error: Error): void }).fail(new Error('input/output error'));
+  await staysOpen();
+  const file = join(scratch(t), 'rescue.db');
+  assert.match(await rescue(url, file, FAILED), /user name is empty/);
+  await rescue(url, file, 0, '--user=root:pw');
+  await run('etcdutl', ['snapshot', 'restore', file, `--data-dir=${file}.etcd`]);
+  const get = [`--endpoints=${(await embed(t, `${file}.etcd`)).url}`, 'get', 'logged'];
+  assert.match(await run('etcdctl', get, 1), /user name is empty/);
+  assert.match(await run('etcdctl', [...get, '--user=root:pw']), /the last copy/);
 });
 
 for (const [size, padding] of Object.entries({ small: 0, large: 10_000 })) {

@@ -54,6 +54,19 @@ test('the file is that of the moment of the pin, whatever is written meanwhile',
   await backend.close();
 });
 
+test('a salvage takes the last commit, instead of waiting for disk space', async (t) => {
+  const backend = openBackend(directory.path('full'));
+  writePosition(backend, 5, 1);
+  await backend.forceCommit();
+  t.mock.getter(backend, 'isOutOfSpace', () => true);
+  const { mock } = t.mock.method(backend, 'forceCommit', async () => {});
+  const source = storeSource(backend);
+  assert.deepEqual(await source.salvage(), { position: { index: 5, term: 1 }, losses: [] });
+  assert.equal(mock.callCount(), 0);
+  mock.restore();
+  await backend.close();
+});
+
 test('growth counts against the oldest transfer, which can be canceled alone', async () => {
   const backend = openBackend(directory.path('canceled'));
   const reason = new Error('no room');

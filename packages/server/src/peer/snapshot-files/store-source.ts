@@ -78,8 +78,10 @@ class ThreadSource implements StoreSource {
   }
 
   async salvage(): Promise<Salvage> {
-    // The backend has reported its failure, and the log has what it cannot commit.
-    const position = await this.pin(() => this.#backend.forceCommit().catch(() => {}));
+    // The log has whatever the store cannot commit.
+    const position = await this.pin(async () => {
+      if (!this.#backend.isOutOfSpace) await this.#backend.forceCommit().catch(() => {});
+    });
     return { position, losses: await this.#call('omitDamage', []) };
   }
 
