@@ -44,20 +44,28 @@ async function restore(t: TestContext, file: string, ...flags: string[]): Promis
   return member;
 }
 
-/** The leader of a pair whose follower is gone, with these writes in its log, and without its files. */
-async function withUncommitted(t: TestContext, prepare: (leader: TestMember) => Promise<unknown>) {
-  const cluster = await TestCluster.start({ kinds: ['ours', 'ours'], args: ['--election-timeout=3000'] });
+/** The leader of a pair whose follower is gone, with uncommitted writes in its log, and without its files. */
+async function withUncommitted(
+  t: TestContext,
+  prepare: (leader: TestMember) => Promise<unknown>,
+  ...v2Values: string[]
+) {
+  // A leader stops proposing after a part of the election timeout without its follower.
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours'], args: ['--election-timeout=10000'] });
   t.after(() => cluster.dispose());
   const leader = await cluster.leader();
   await leader.put('applied', 'yes');
   await prepare(leader);
   cluster.members.find((one) => one !== leader)?.signal('SIGSTOP');
-  const headers = { authorization: `Basic ${btoa('root:pw')}` };
-  const init = { method: 'POST', headers, signal: AbortSignal.timeout(1000) };
-  await Promise.all([
-    assert.rejects(leader.put('logged', 'the last copy', 1000)),
-    assert.rejects(fetch(`${leader.clientURL}/v2/keys/queue?value=logged-in-v2`, init)),
+  // No write gets a response.
+  void Promise.allSettled([
+    leader.put('logged', 'the last copy', TIMEOUT_MS),
+    ...v2Values.map((value) => leader.v2('POST', `/queue?value=${value}`)),
   ]);
+  await eventually('the entries', TIMEOUT_MS, async () => {
+    const wal = readFileSync(join(leader.dataDir, 'member/wal/0000000000000000-0000000000000000.wal'));
+    return ['the last copy', ...v2Values].every((value) => wal.includes(value)) || undefined;
+  });
   remove(leader.dataDir);
   await eventually('the loss', TIMEOUT_MS, async () => {
     const metrics = await (await fetch(`${leader.clientURL}/metrics`)).text();
@@ -67,7 +75,11 @@ async function withUncommitted(t: TestContext, prepare: (leader: TestMember) => 
 }
 
 test('a rescue has the entries that the member never learned to be committed', async (t) => {
-  const leader = await withUncommitted(t, (member) => member.v2('POST', '/queue?value=applied-in-v2'));
+  const leader = await withUncommitted(
+    t,
+    (member) => member.v2('POST', '/queue?value=applied-in-v2'),
+    'logged-in-v2',
+  );
   const file = join(scratch(t), 'rescue.db');
   await rescue(leader.clientURL, file);
   assert.deepEqual(readdirSync(dirname(file)), ['rescue.db']);
@@ -78,15 +90,11 @@ test('a rescue has the entries that the member never learned to be committed', a
   assert.deepEqual(queue.match(/\w+-in-v2/g), ['applied-in-v2', 'logged-in-v2']);
 });
 
-test('a rescue without the v2 root has the v3 entries, and none of the v2 API', async (t) => {
+test('a rescue without the v2 root has the v3 entries, and still says that it lacks the v2 data', async (t) => {
   const leader = await withUncommitted(t, async ({ clientURL }) => {
     for (const [path, body] of Object.entries({ 'users/root': { user: 'root', password: 'pw' }, enable: {} }))
       await fetch(`${clientURL}/v2/auth/${path}`, { method: 'PUT', body: JSON.stringify(body) });
   });
-  const init = { method: 'POST', body: '{}', headers: { 'grpc-metadata-consistency': 's' } };
-  const text = await (await fetch(`${leader.clientURL}/v3/maintenance/snapshot`, init)).text();
-  const sent = [...text.matchAll(/"blob":"([^"]*)"/g)].map(([, blob = '']) => atob(blob)).join('');
-  assert.deepEqual([sent.includes('the last copy'), sent.includes('logged-in-v2')], [true, false]);
   const file = join(scratch(t), 'rescue.db');
   assert.match(await rescue(leader.clientURL, file, FAILED), /lacks the v2 keys/);
   assert.equal(await (await restore(t, `${file}.v3-only`)).get('logged'), 'the last copy');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { InternalAuthenticateRequest, InternalRaftRequest, PutRequest } from '@quorate/proto';
+import { InternalAuthenticateRequest, InternalRaftRequest, PutRequest, V2Request } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import { V2Store } from '@quorate/v2store';
 import type { MembershipApi } from '../../contracts/member-api.ts';
@@ -19,7 +19,7 @@ function entry(index: number, request: Partial<InternalRaftRequest>): Entry {
 const put = (index: number): Entry => entry(index, { put: PutRequest.create({ key: Buffer.from('key') }) });
 
 /** The keys of the log's bucket, and its losses. */
-async function rescue(log: Entry[], appliedIndex = STORE_INDEX) {
+async function rescue(log: Entry[], appliedIndex = STORE_INDEX, { mayReadV2 = true } = {}) {
   const salvage = async () => ({ position: { index: STORE_INDEX, term: 2 }, losses: [] });
   const [bucket] = await pinWithLog(
     { salvage } as unknown as StoreSource,
@@ -30,7 +30,7 @@ async function rescue(log: Entry[], appliedIndex = STORE_INDEX) {
     {
       member: { v2: new V2Store(), appliedIndex: () => appliedIndex },
       clock: systemClock,
-      isAllowed: () => true,
+      isAllowed: () => mayReadV2,
     },
   );
   if (bucket === undefined) return undefined;
@@ -42,6 +42,13 @@ test('a rescue leaves out logins, and is an ordinary snapshot if no other entry 
   const login = entry(8, { authenticate: InternalAuthenticateRequest.create({ simpleToken: 'valid' }) });
   assert.deepEqual(await rescue([login, put(9)]), { indexes: [9], losses: [] });
   assert.equal(await rescue([login]), undefined);
+});
+
+test('a rescue has a v2 entry only if it is unapplied, outside the membership, and the caller may read it', async () => {
+  const v2 = (index: number, path: string) => entry(index, { v2: V2Request.create({ method: 'PUT', path }) });
+  const log = [v2(8, '/1/applied'), v2(9, '/0/version'), v2(10, '/1/key'), put(11)];
+  assert.deepEqual((await rescue(log, 8))?.indexes, [10, 11]);
+  assert.deepEqual((await rescue(log, 8, { mayReadV2: false }))?.indexes, [11]);
 });
 
 test('a rescue names the entries that neither the store nor the log has', async () => {
