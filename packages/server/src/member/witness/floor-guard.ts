@@ -3,6 +3,7 @@
 import type { LogPosition } from '../../contracts/peer-report.ts';
 import type { Floor } from '../../contracts/witness.ts';
 import { mayHold } from '../../datadir/evidence/log-position.ts';
+import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { RecordClient } from './record-client.ts';
 
@@ -13,10 +14,16 @@ export class FloorGuard {
   unreached: Floor | undefined;
   readonly #context: Context;
   readonly #client: Pick<RecordClient, 'seen' | 'error'>;
+  readonly #driver: Pick<LogDriver, 'pump'>;
   #readByMs: number | undefined;
   #hasReached = false;
 
-  constructor(context: Context, client: Pick<RecordClient, 'seen' | 'error'>) {
+  constructor(
+    context: Context,
+    client: Pick<RecordClient, 'seen' | 'error'>,
+    driver: Pick<LogDriver, 'pump'>,
+  ) {
+    this.#driver = driver;
     this.#context = context;
     this.#client = client;
   }
@@ -30,8 +37,10 @@ export class FloorGuard {
     const floor = seen.record?.history === history.current?.id && !isCopy ? seen.record?.floor : undefined;
     this.#hasReached = floor === undefined || this.#holds(floor);
     this.unreached = this.#hasReached ? undefined : floor;
+    if (this.unreached === undefined || !node.isLeader) return;
     // The witness has responded only after the election.
-    if (this.unreached !== undefined && node.isLeader) node.stepDown('the log ends before the floor');
+    node.stepDown('the log ends before the floor');
+    this.#driver.pump();
   }
 
   /** Whether this member of a pair may support a candidate, including itself, whose log ends at `last`. */

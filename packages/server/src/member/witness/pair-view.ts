@@ -49,7 +49,7 @@ export class PairView {
     this.facts = new LocalFacts(context, parts.access, this.registrations);
     this.watch = new PeerWatch(context, parts.log.driver);
     this.client = new RecordClient(context, parts.access.store);
-    this.floor = new FloorGuard(context, this.client);
+    this.floor = new FloorGuard(context, this.client, parts.log.driver);
   }
 
   /** What `peer` will be after the next tick. */
