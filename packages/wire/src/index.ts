@@ -7,6 +7,7 @@ export { connectGrpc, type Target } from './client.ts';
 export { DIAL_OPTIONS } from './dns/dial-options.ts';
 export { addressesOf, resolveHost } from './dns/host-lookup.ts';
 export { namesInHostsFile } from './dns/hosts-file.ts';
+export { rememberingLookup } from './dns/remembering-lookup.ts';
 export { resolveSrv } from './dns/resolve-srv.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';

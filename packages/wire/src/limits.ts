@@ -251,6 +251,8 @@ export const LOOKUP_TURN_MS = 50;
 export const SLOW_LOOKUP_MS = 250;
 /** The pause between direct lookups that find nothing. */
 export const LOOKUP_RETRY_MS = 1000;
+/** How long a connection that remembers its host's addresses waits for a new lookup. */
+export const LOOKUP_FALLBACK_MS = 300;
 /** A lookup fails after this long in the queue. */
 export const LOOKUP_QUEUE_TIMEOUT_MS = 20_000;
 

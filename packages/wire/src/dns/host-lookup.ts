@@ -15,20 +15,30 @@ const queue = new Set<() => void>();
 
 /** `dns.lookup` with `all`. Concurrent lookups of a name share one result. */
 export function resolveHost(host: string, options: LookupOptions = {}): Promise<LookupAddress[]> {
-  const key = `${host} ${options.family ?? 0} ${options.hints ?? 0}`;
+  const key = lookupKey(host, options);
   const lookup = lookups.get(key) ?? lookUp(key, host, options).finally(() => lookups.delete(key));
   lookups.set(key, lookup);
   return lookup;
 }
 
-/** The `lookup` option of a socket. It calls back outside the promise, which would catch the socket's exceptions. */
-export const lookupHost: LookupFunction = (host, options, done) => {
-  resolveHost(host, options).then(
-    (found) =>
-      process.nextTick(done, null, ...(options.all ? [found] : [found[0]?.address, found[0]?.family])),
-    (error) => process.nextTick(done, error),
-  );
-};
+export function lookupKey(host: string, { family = 0, hints = 0 }: LookupOptions): string {
+  return `${host} ${family} ${hints}`;
+}
+
+/** Makes the `lookup` option of a socket. It calls back outside the promise, which would catch the socket's exceptions. */
+export function asLookupFunction(
+  resolve: (host: string, options: LookupOptions) => Promise<LookupAddress[]>,
+): LookupFunction {
+  return (host, options, done) => {
+    resolve(host, options).then(
+      (found) =>
+        process.nextTick(done, null, ...(options.all ? [found] : [found[0]?.address, found[0]?.family])),
+      (error) => process.nextTick(done, error),
+    );
+  };
+}
+
+export const lookupHost: LookupFunction = asLookupFunction(resolveHost);
 
 /** The addresses of a host, or none if the lookup fails. */
 export async function addressesOf(host: string): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 // A witness in an S3 bucket. The version is the ETag, and a write is one PutObject with If-Match or If-None-Match.
 // The store cannot tell whether a server ignores these headers. The caller must test that with a stale write.
-import type { BufferedResponse } from '@quorate/wire';
+import { type BufferedResponse, rememberingLookup } from '@quorate/wire';
 import type { S3Location } from '../../config/archive-settings.ts';
 import type { StoredObject, WitnessStore } from '../../contracts/witness-store.ts';
 import type { Environment } from '../archive/stores/aws-request.ts';
@@ -22,8 +22,10 @@ export class S3Witness implements WitnessStore {
   constructor(location: S3Location, environment: Environment) {
     // These options limit the requests for credentials, which calls share.
     const options = { environment, signal: this.#closed.signal, stallMs: S3_WITNESS_DEADLINE_MS };
+    // The name server may run on the peer's host, and fail just when the record is needed.
+    const lookup = rememberingLookup();
     this.#bucketName = location.bucket;
-    this.#bucket = new S3Bucket(location, options, '--witness-url');
+    this.#bucket = new S3Bucket(location, { ...options, lookup }, '--witness-url');
   }
 
   read(name: string): Promise<StoredObject | undefined> {

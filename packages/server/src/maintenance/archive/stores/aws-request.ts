@@ -1,6 +1,7 @@
 // One HTTP request to S3 or STS. Redirects are not followed: they would take data and credentials to a host that nobody
 // configured.
 import { readFile } from 'node:fs/promises';
+import type { LookupFunction } from 'node:net';
 import { type BufferedResponse, exchange, openRequest } from '@quorate/wire';
 import { MAX_S3_MESSAGE_BYTES, S3_STALL_MS } from '../limits.ts';
 
@@ -11,6 +12,8 @@ export interface HttpOptions {
   readonly signal?: AbortSignal | undefined;
   /** A request fails when nothing was sent or received for this long. Its total time is not limited. */
   readonly stallMs?: number | undefined;
+  /** Replaces the usual lookup of host names. */
+  readonly lookup?: LookupFunction;
 }
 
 export interface HttpRequest {
@@ -32,14 +35,22 @@ export class PermanentError extends Error {}
 
 /** @throws Error (rejects) unless a whole response arrives */
 export async function awsRequest(request: HttpRequest, options: HttpOptions): Promise<BufferedResponse> {
-  const { environment, stallMs = S3_STALL_MS } = options;
+  const { environment, lookup, stallMs = S3_STALL_MS } = options;
   const { method, url, body, signal = options.signal, maxBytes = MAX_S3_MESSAGE_BYTES } = request;
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
     throw new PermanentError('the endpoint is not an http:// or https:// URL');
   const tls = /^https:/i.test(url) ? { ca: await readCaBundle(environment) } : undefined;
   const headers = { ...request.headers, ...(body && { 'content-length': body.length }) };
   signal?.throwIfAborted();
-  const outgoing = openRequest({ url, method, headers, signal, tls, agent: 'global' });
+  const outgoing = openRequest({
+    url,
+    method,
+    headers,
+    signal,
+    tls,
+    agent: 'global',
+    ...(lookup && { lookup }),
+  });
   const truncatedMessage = 'the connection closed during the response';
   const limit = { maxBytes, message: 'the response is too large' };
   let withoutBody: BufferedResponse | undefined;
