@@ -1,6 +1,15 @@
 // The witness in a directory: its rules, and writers that stall or crash between any two steps.
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import files from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { basename, join, relative } from 'node:path';
@@ -247,4 +256,68 @@ test('while the file system hangs, further calls fail at once and start no opera
   hook.intercept = undefined;
   await resume?.();
   assert.ok(await store.write('record', Buffer.from('first'), undefined));
+});
+
+test('a FUSE or NFS mount without hard links, such as a mounted bucket, is refused', {
+  skip: process.platform !== 'linux' && 'only Linux names the type of a file system',
+}, async (t) => {
+  const [FUSE, NFS, SMB] = [0x65735546, 0x6969, 0xfe534d42];
+  const mount = { type: 0, linkError: '' };
+  const { link } = files;
+  interceptFiles(t);
+  t.mock.method(files, 'statfs', async () => mount);
+  const links = t.mock.method(files, 'link', (from: string, to: string) =>
+    mount.linkError
+      ? Promise.reject(Object.assign(new Error('failed'), { code: mount.linkError }))
+      : link(from, to),
+  );
+  syncBuiltinESMExports();
+  const root = testDirectory(t);
+  const store = open(root);
+  // The member may start before the bucket is mounted.
+  assert.equal(await store.read('record'), undefined);
+  for (const [type, linkError, expected] of [
+    [FUSE, 'ENOTSUP', /mounted bucket.*s3:\/\//],
+    [FUSE, 'EPERM', /mounted bucket/],
+    [NFS, 'ENOSYS', /mounted bucket/],
+    [FUSE, 'EIO', /: failed$/],
+  ] as const) {
+    Object.assign(mount, { type, linkError });
+    await assert.rejects(store.read('record'), expected);
+    await assert.rejects(store.write('record', Buffer.from('first'), undefined), expected);
+    assert.deepEqual(readdirSync(root), []);
+  }
+  Object.assign(mount, { type: SMB, linkError: 'ENOTSUP' });
+  const first = await store.write('record', Buffer.from('first'), undefined);
+  Object.assign(mount, { type: FUSE, linkError: '' });
+  links.mock.resetCalls();
+  const version = await store.write('record', Buffer.from('second'), first);
+  assert.deepEqual(await textOf(store, 'record'), { text: 'second', version });
+  assert.deepEqual([links.mock.callCount(), readdirSync(root)], [1, ['record']]);
+});
+
+test('an object is shared only with those who may write to the directory', {
+  skip: process.platform === 'win32' && 'Windows has no modes',
+}, async (t) => {
+  const umask = process.umask(0o077);
+  t.after(() => process.umask(umask));
+  for (const [rootMode, expected] of [
+    [0o755, ['700', '700', '600']],
+    [0o775, ['770', '770', '640']],
+    [0o1777, ['777', '777', '644']],
+  ] as const) {
+    const root = testDirectory(t);
+    chmodSync(root, rootMode);
+    let version: string | undefined;
+    for (const text of ['first', 'second']) {
+      version = await write(root, text, version);
+      const modes = ['', `${version}`, `${version}.data`].map(
+        (name) => statSync(join(root, 'record', name)).mode,
+      );
+      assert.deepEqual(
+        modes.map((mode) => (mode & 0o1777).toString(8)),
+        expected,
+      );
+    }
+  }
 });

@@ -10,43 +10,52 @@
 // Therefore a write removes the other folders up to its own number, which makes such a rename fail, and reports success only if it
 // still has the pointer after that. The same step cleans up after earlier writes and crashes.
 import { randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { createReadStream, type Stats } from 'node:fs';
+import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeDisk, rename, rm, rmdir, syncDirectoryAsync, unlink } from '@quorate/host';
 import type { StoredObject, WitnessStore } from '../../contracts/witness-store.ts';
 import { DIRECTORY_READ_ATTEMPTS, MAX_WITNESS_OBJECT_BYTES } from './limits.ts';
+import { MountedBucketCheck } from './mounted-bucket.ts';
+import { shareLike } from './shared-rights.ts';
 
 const POINTER = 'current';
 const VERSION = /^\d{1,15}-[0-9a-f]{32}$/;
 
 export class DirectoryWitness implements WitnessStore {
   readonly #root: string;
+  readonly #bucketCheck: MountedBucketCheck;
   #isBusy = false;
   #isClosed = false;
 
   /** @param root is never created, because its absence may mean that a volume is not mounted */
   constructor(root: string) {
     this.#root = root;
+    this.#bucketCheck = new MountedBucketCheck(root);
   }
 
   read(name: string): Promise<StoredObject | undefined> {
-    return this.#call(async () => {
+    return this.#call(async (rights) => {
       if (!(await this.#exists(name))) return undefined;
+      const object = join(this.#root, name);
       for (let attempt = 0; attempt < DIRECTORY_READ_ATTEMPTS; attempt++) {
-        const found = await readCurrent(join(this.#root, name)).catch(ignore('ENOENT'));
-        if (found !== undefined) return found;
+        const found = await readCurrent(object).catch(ignore('ENOENT'));
+        if (found === undefined) continue;
+        // Only an entry's owner can share it, and 0.10 did not. The directory's rights may also have been widened since.
+        await shareLike(rights, object);
+        await shareVersion(rights, object, found.version);
+        return found;
       }
       throw new Error(`found no current version of ${name}: it is being replaced, or its files are damaged`);
     });
   }
 
   write(name: string, bytes: Uint8Array, version: string | undefined): Promise<string | undefined> {
-    return this.#call(async () => {
+    return this.#call(async (rights) => {
       if ((await this.#exists(name)) !== (version !== undefined)) return undefined;
       const written = await (version === undefined
-        ? this.#create(name, bytes)
-        : replace(join(this.#root, name), bytes, version));
+        ? this.#create(rights, name, bytes)
+        : replace(rights, join(this.#root, name), bytes, version));
       // After a replacement too, because the object's creator may have crashed before this step.
       if (written !== undefined) await sync(this.#root);
       return written;
@@ -58,13 +67,15 @@ export class DirectoryWitness implements WitnessStore {
   }
 
   /** A call to a hung file system cannot be cancelled, and holds a thread of the pool that the WAL needs. So only one may run. */
-  async #call<T>(run: () => Promise<T>): Promise<T> {
+  async #call<T>(run: (rights: Stats) => Promise<T>): Promise<T> {
     if (this.#isClosed) throw new Error('the witness store is closed');
     if (this.#isBusy)
       throw new Error(`witness directory ${this.#root}: an earlier operation has not finished`);
     this.#isBusy = true;
     try {
-      return await run();
+      const rights = await stat(this.#root).catch(explainMissing);
+      await this.#bucketCheck.run();
+      return await run(rights);
     } catch (error) {
       throw new Error(`witness directory ${this.#root}: ${(error as Error).message}`);
     } finally {
@@ -74,19 +85,17 @@ export class DirectoryWitness implements WitnessStore {
 
   /** Lists the directory, because an NFS client checks its cache for a listing, but not for the lookup of a missing name. */
   async #exists(name: string): Promise<boolean> {
-    const names = await readdir(this.#root).catch(ignore('ENOENT'));
-    if (names === undefined)
-      throw new Error('it does not exist; mount or create it, or correct --witness-url');
-    return names.includes(name);
+    return (await readdir(this.#root).catch(explainMissing)).includes(name);
   }
 
   /** Renames a complete object into place, which fails if a folder with any contents is there. */
-  async #create(name: string, bytes: Uint8Array): Promise<string | undefined> {
+  async #create(rights: Stats, name: string, bytes: Uint8Array): Promise<string | undefined> {
     const version = newVersion(1);
     const draft = join(this.#root, `_${version}`);
     try {
       await mkdir(draft);
-      await prepare(draft, version, bytes);
+      await shareLike(rights, draft);
+      await prepare(rights, draft, version, bytes);
       await writeFile(join(draft, version, POINTER), '', { flush: true });
       await sync(join(draft, version));
       return await rename(draft, join(this.#root, name)).then(
@@ -103,20 +112,32 @@ export class DirectoryWitness implements WitnessStore {
 /** @returns undefined if the pointer was not found, which a concurrent write can cause */
 async function readCurrent(object: string): Promise<StoredObject | undefined> {
   const versions = (await readdir(object)).filter((entry) => VERSION.test(entry));
+  let denial: unknown;
+  // Another user's new folder may not be shared yet, or never if its writer has crashed. It matters only if it has the pointer.
+  const skipDenied = (error: unknown): void => {
+    ignore('EACCES')(error);
+    denial = error;
+  };
   for (const version of versions.sort((a, b) => numberOf(b) - numberOf(a))) {
-    if (!(await hasPointer(object, version))) continue;
+    if (!(await hasPointer(object, version).catch(skipDenied))) continue;
     const stream = createReadStream(join(object, `${version}.data`), { end: MAX_WITNESS_OBJECT_BYTES });
     const bytes = Buffer.concat(await stream.toArray());
     return { bytes: bytes.length > MAX_WITNESS_OBJECT_BYTES ? Buffer.alloc(0) : bytes, version };
   }
+  if (denial !== undefined) throw denial;
   return undefined;
 }
 
-async function replace(object: string, bytes: Uint8Array, expected: string): Promise<string | undefined> {
+async function replace(
+  rights: Stats,
+  object: string,
+  bytes: Uint8Array,
+  expected: string,
+): Promise<string | undefined> {
   if (!VERSION.test(expected)) return undefined;
   const version = newVersion(numberOf(expected) + 1);
   try {
-    await prepare(object, version, bytes);
+    await prepare(rights, object, version, bytes);
     await rename(join(object, expected, POINTER), join(object, version, POINTER));
   } catch (error) {
     // NFS can report an error for a rename that it has applied. The folder is then not empty, so this rejects and the data stays.
@@ -141,10 +162,15 @@ async function replace(object: string, bytes: Uint8Array, expected: string): Pro
 }
 
 /** Makes a version durable before the pointer can name it. */
-async function prepare(object: string, version: string, bytes: Uint8Array): Promise<void> {
+async function prepare(rights: Stats, object: string, version: string, bytes: Uint8Array): Promise<void> {
   await mkdir(join(object, version));
   await writeFile(join(object, `${version}.data`), bytes, { flush: true });
+  await shareVersion(rights, object, version);
   await sync(object);
+}
+
+async function shareVersion(rights: Stats, object: string, version: string): Promise<void> {
+  for (const entry of [version, `${version}.data`]) await shareLike(rights, join(object, entry));
 }
 
 async function hasPointer(object: string, version: string): Promise<boolean> {
@@ -154,6 +180,11 @@ async function hasPointer(object: string, version: string): Promise<boolean> {
 const newVersion = (number: number): string => `${number}-${randomBytes(16).toString('hex')}`;
 const numberOf = (version: string): number => Number.parseInt(version, 10);
 const sync = (directory: string): Promise<void> => syncDirectoryAsync(nodeDisk, directory);
+
+function explainMissing(error: unknown): never {
+  ignore('ENOENT')(error);
+  throw new Error('it does not exist; mount or create it, or correct --witness-url');
+}
 
 function ignore(...codes: string[]): (error: unknown) => undefined {
   return (error) => {
