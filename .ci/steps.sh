@@ -104,7 +104,7 @@ previous_release() {
 
 # Other steps run the excepted files, or more of the same.
 long_tests() {
-  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade,/simulation/} "${slow_files[@]/#/--except=}"
+  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade,/simulation/,witness/server-power} "${slow_files[@]/#/--except=}"
 }
 
 # The release runs arm64's Node.js to make its code caches.
@@ -335,6 +335,9 @@ platforms() { node test/package/platforms.test.mjs "$tools/runtimes"; }
 
 # It needs 3 GB of memory.
 full_disk() { TEST_EXHAUSTIVE=1 TEST_ROUNDS=4 TEST_TIMEOUT_SECONDS=1200 npm test -- storage/full-disk; }
+
+# Cuts the power of each witness that the guide lists.
+witness_power() { TEST_TIMEOUT_SECONDS=900 npm test -- witness/server-power; }
 
 harmless_events() { TEST_EXHAUSTIVE=1 npm test -- storage/harmless-events; }
 

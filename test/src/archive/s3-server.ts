@@ -34,31 +34,30 @@ export interface S3Server {
 }
 
 /** SeaweedFS creates a bucket at an administrator's first put. */
-async function spawnWeed(directory: string, port: number): Promise<Child> {
-  const config = join(directory, 's3.json');
-  const credentials = [
-    { accessKey: CREDENTIALS.AWS_ACCESS_KEY_ID, secretKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY },
-  ];
-  writeFileSync(config, JSON.stringify({ identities: [{ name: 'test', credentials, actions: ['Admin'] }] }));
+export async function weedArguments(directory: string, port: number): Promise<string[]> {
   const args = [
     ...['server', `-dir=${directory}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false'],
-    ...[
-      '-master.volumeSizeLimitMB=64',
-      '-volume.max=50',
-      '-volume.minFreeSpace=0',
-      '-s3',
-      `-s3.config=${config}`,
-    ],
+    ...['-master.volumeSizeLimitMB=64', '-volume.max=50', '-volume.minFreeSpace=0', '-s3'],
     ...[`-s3.port=${port}`, `-s3.port.grpc=${await freePort()}`, '-s3.port.iceberg=0'],
     ...['s3', 'filer'].map((part) => `-${part}.localSocket=${join(directory, `${part}.sock`)}`),
   ];
   for (const part of ['master', 'volume', 'filer']) {
     args.push(`-${part}.port=${await freePort()}`, `-${part}.port.grpc=${await freePort()}`);
   }
-  return new Child([WEED, ...args], { cwd: directory });
+  return args;
 }
 
-function spawnMinio(directory: string, port: number): Child {
+async function spawnWeed(directory: string, port: number): Promise<Child> {
+  const config = join(directory, 's3.json');
+  const credentials = [
+    { accessKey: CREDENTIALS.AWS_ACCESS_KEY_ID, secretKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY },
+  ];
+  writeFileSync(config, JSON.stringify({ identities: [{ name: 'test', credentials, actions: ['Admin'] }] }));
+  const args = await weedArguments(directory, port);
+  return new Child([WEED, ...args, `-s3.config=${config}`], { cwd: directory });
+}
+
+export function minioCommand(program: string, directory: string, port: number): string[] {
   const env = {
     HOME: directory,
     MINIO_ROOT_USER: CREDENTIALS.AWS_ACCESS_KEY_ID,
@@ -70,11 +69,11 @@ function spawnMinio(directory: string, port: number): Child {
   };
   const args = ['server', '--quiet', `--address=127.0.0.1:${port}`, join(directory, 'data')];
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-  return new Child(['env', '-i', ...variables, MINIO, ...args]);
+  return ['env', '-i', ...variables, program, ...args];
 }
 
 /** The objects of a versioned bucket are locked for a day. */
-function createBucket(port: number, { isVersioned }: BucketOptions): void {
+export function createBucket(port: number, { isVersioned }: BucketOptions): void {
   const user = `${CREDENTIALS.AWS_ACCESS_KEY_ID}:${CREDENTIALS.AWS_SECRET_ACCESS_KEY}`;
   const signed = [
     '--aws-sigv4',
@@ -108,7 +107,10 @@ export async function startS3(
 ): Promise<S3Server> {
   const directory = temporaryDirectory();
   const [port, proxyPort] = [await freePort(), await freePort()];
-  const child = await (kind === 'MinIO' ? spawnMinio : spawnWeed)(directory.path, port);
+  const child =
+    kind === 'MinIO'
+      ? new Child(minioCommand(MINIO, directory.path, port))
+      : await spawnWeed(directory.path, port);
   const proxy = createServer(async (incoming, response) => {
     const { method = '', url: path = '', headers } = incoming;
     const fault = server.fault(method, path);
