@@ -14,6 +14,7 @@ export { unusedWitnessNote, witnessProblemOf } from './doctor/pair.ts';
 export { roomForCopy } from './doctor/reclaim.ts';
 export { protectsV2Keys, settingsOf } from './doctor/settings.ts';
 export { isFillingUp, QUOTA_CLEAR_SHARE } from './doctor/space.ts';
+export { historyOf } from './doctor/split.ts';
 export { describeTrial, trialsOf } from './doctor/trial.ts';
 export * from './edits/commit-edits.ts';
 export * from './edits/describe-edits.ts';

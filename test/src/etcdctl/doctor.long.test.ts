@@ -190,6 +190,32 @@ test('different versions, clocks and clusters are reported', {
   await expectFindings(both, ['different-clusters']);
 });
 
+test('a member that was restored by itself is reported, although it has the ID of a running one', async (t) => {
+  const { cluster, members } = await start(t, { kinds: ['ours', 'ours', 'ours'], args: FAST });
+  const [m1, m2] = members;
+  const lone = await cluster.make('ours');
+  const file = `${lone.dataDir}.db`;
+  assert.equal((await run('etcdctl', `--endpoints=${m1.clientURL}`, 'snapshot', 'save', file)).code, 0);
+  // It advertises the peer URL of m2, from which its ID follows, and listens on another.
+  const identity = [
+    `--initial-cluster=${lone.name}=${m2.peerURL}`,
+    `--initial-advertise-peer-urls=${m2.peerURL}`,
+  ];
+  const restore = ['snapshot', 'restore', file, `--name=${lone.name}`, `--data-dir=${lone.dataDir}`];
+  assert.equal((await run('etcdutl', ...restore, ...identity)).code, 0);
+  lone.start([...FAST, ...identity]);
+  await lone.healthy();
+  assert.equal((await lone.status()).id, (await m2.status()).id);
+  for (const endpoints of [
+    [...members, lone],
+    [m1, lone],
+    [lone, m2],
+    [m2, lone],
+  ])
+    await expectFindings(endpoints.map(({ clientURL }) => clientURL).join(), ['different-clusters']);
+  await expectFindings(`${m2.clientURL},${m2.clientURL.replace('127.0.0.1', 'localhost')}`, []);
+});
+
 test('expiring certificates and an open port are reported', async (t) => {
   const cluster = new TestCluster(FAST);
   t.after(() => cluster.dispose());

@@ -11,6 +11,7 @@ import {
   spaceShortageOf,
   toleranceOf,
   votersOf,
+  waitsForHolder,
   working,
 } from './condition.ts';
 import { mayBeWaitingSurvivor } from './data.ts';
@@ -129,6 +130,12 @@ function stall(facts: ClusterFacts, member: RespondingMember): Description {
   };
 }
 
+/** Advice for a holder's peer whose own reason is unknown. */
+function catchUpAdvice(facts: ClusterFacts, member: MemberFacts): string | undefined {
+  if (member.waiting !== undefined || !waitsForHolder(facts, member)) return undefined;
+  return `It keeps its client port closed until it has caught up with ${pairOf(facts)?.hold?.holder.name}. If that lasts, read its log, and check the link between them. ${keepHolderAdvice(facts)}`;
+}
+
 function wait(facts: ClusterFacts, member: MemberFacts): Description {
   const { id, name, waiting } = member;
   const what = waiting?.state === 'halted' ? 'waiting for an operator' : 'waiting';
@@ -143,6 +150,7 @@ function wait(facts: ClusterFacts, member: MemberFacts): Description {
     problem: `${name} is running, but ${what} ${why}.`,
     advice:
       waitingForHolderAdvice(facts, member) ??
+      catchUpAdvice(facts, member) ??
       (waiting?.state === 'resyncing' && hasOnlyGoPeers
         ? 'Its store is damaged, and Go etcd cannot send it a new one. Remove the member, and add it again with an empty directory.'
         : // With peer TLS, the member's own reason may be unreadable.

@@ -4,6 +4,7 @@ import { assessQuorum, type Verdict } from '../quorum.ts';
 import { type Ability, abilityOfRunning, countVoters, type VoterCount } from '../voters.ts';
 import {
   type ClusterFacts,
+  hasFailedRead,
   leaderOf,
   type MemberFacts,
   type RespondingMember,
@@ -12,6 +13,7 @@ import {
 } from './facts.ts';
 import { loadOf } from './load.ts';
 import { assessPair, pairOf, servesAlone, unusedWitnessNote } from './pair.ts';
+import { splitOf } from './split.ts';
 
 export type Condition =
   | 'working'
@@ -88,8 +90,6 @@ export function hasLeader(facts: ClusterFacts): boolean {
   return responding(facts).some(({ metrics }) => metrics.sum('etcd_server_has_leader') > 0);
 }
 
-export const hasFailedRead = ({ read }: MemberFacts): boolean => read !== undefined && 'error' in read;
-
 /** False only if reads were tried and all failed. */
 function servesReads(facts: ClusterFacts): boolean {
   return !responding(facts).every(hasFailedRead);
@@ -109,6 +109,12 @@ function isOutOfConnections({ metrics, earlierMetrics = metrics }: RespondingMem
   return descriptors > 0 && metrics.sum('process_open_fds') >= usable;
 }
 
+/** A member that returns to its pair opens its client port only once it has caught up. With peer TLS, it cannot be asked why. */
+export function waitsForHolder(facts: ClusterFacts, member: MemberFacts): boolean {
+  const isClosed = member.error === 'connection refused' && member.peerPort !== 'serving';
+  return isClosed && pairOf(facts)?.hold?.other === member;
+}
+
 function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition {
   const { url, error = '', clientPort, peerPort } = member;
   const connected = isConnected(facts, member);
@@ -120,6 +126,7 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
   if (clientPort === 'slow' || clientPort === 'small-only') return 'unreachable';
   if (clientPort === 'silent' && peerPort === undefined)
     return isHeard(facts, member) ? 'unreachable' : 'hung';
+  if (connected && waitsForHolder(facts, member)) return 'waiting';
   if (connected && hasLeader(facts)) return clientPort === 'silent' ? 'out-of-connections' : 'unreachable';
   if (peerPort === 'responds') return 'waiting';
   if (connected || peerPort === 'serving') return 'unreachable';
@@ -248,6 +255,9 @@ function hasVotersWithoutLargePackets(facts: ClusterFacts): boolean {
 
 /** How many failures the cluster can survive. */
 export function toleranceOf(facts: ClusterFacts): Verdict {
+  const split = splitOf(facts);
+  if (split !== undefined)
+    return { tone: 'bad', title: 'There is more than one cluster', detail: split.problem };
   const verdict = assess(facts, votersOf(facts).working);
   if (!hasLeader(facts)) return verdict;
   const count = countOf(verdict);

@@ -4,7 +4,9 @@ import { AS_TABLE, atCluster, atMembers, checkAgain, LONG_TIMEOUT, statusTable }
 import { conditionOf, isSick } from './condition.ts';
 import {
   type ClusterFacts,
+  describeGroups,
   type Finding,
+  groups,
   isOnTrial,
   type MemberFacts,
   namesOf,
@@ -12,17 +14,7 @@ import {
   responding,
   softwareOf,
 } from './facts.ts';
-
-/** The groups of members that agree on a value, largest first. */
-function groups(members: readonly MemberFacts[], pick: (member: MemberFacts) => unknown): MemberFacts[][] {
-  const values = new Set(members.map(pick).filter((value) => value !== undefined));
-  return [...values]
-    .map((value) => members.filter((one) => pick(one) === value))
-    .sort((a, b) => b.length - a.length);
-}
-
-const describeGroups = (parts: readonly MemberFacts[][]): string =>
-  parts.map((part) => namesOf(part).join(', ')).join(' versus ');
+import { historyOf, splitOf } from './split.ts';
 
 /** Go members share the same bugs, so a majority does not show whether they or the Quorate members are right. */
 const MIXED_ADVICE =
@@ -90,33 +82,43 @@ function* checkDigests(facts: ClusterFacts): Generator<Finding> {
   };
 }
 
+/** Two histories that both have a leader are a split, which `checkClusters` reports. */
 function* checkHistories(facts: ClusterFacts): Generator<Finding> {
-  const members = namesOf(
+  const histories = groups(facts.members, historyOf);
+  const keepers = namesOf(
     responding(facts).filter(({ metrics }) => metrics.sum('quorate_history_foreign_peers') > 0),
   );
-  if (members.length === 0) return;
-  yield {
-    check: 'foreign-history',
-    severity: 'warning',
-    members,
-    problem: `A peer with another history is kept out by ${members.join(', ')}.`,
-    advice: 'It was restored separately or missed a restore. The log line "rejected a peer" says what to do.',
-    command: statusTable(facts),
-  };
+  const finding = { check: 'foreign-history', command: statusTable(facts) };
+  const advice =
+    'was restored separately or missed a restore. The log line "rejected a peer" says what to do.';
+  if (histories.length > 1)
+    yield {
+      ...finding,
+      severity: 'critical',
+      members: namesOf(histories.slice(1).flat()),
+      problem: `The members have different histories: ${describeGroups(histories)}.`,
+      advice: `Keep the data of both sides, because each may have writes that the other lacks. One of them ${advice}`,
+    };
+  else if (keepers.length > 0)
+    yield {
+      ...finding,
+      severity: 'warning',
+      members: keepers,
+      problem: `A peer with another history is kept out by ${keepers.join(', ')}.`,
+      advice: `It ${advice}`,
+    };
 }
 
 export function* checkClusters(facts: ClusterFacts): Generator<Finding> {
-  const byId = groups(facts.members, ({ clusterId }) => clusterId);
-  // Without a login, the cluster IDs are unknown.
-  const clusters = byId.length > 1 ? byId : groups(facts.members, ({ isForeign = false }) => isForeign);
-  if (clusters.length < 2) return;
+  const split = splitOf(facts);
+  if (split === undefined) return;
   yield {
     check: 'different-clusters',
     severity: 'critical',
-    members: namesOf(clusters.slice(1).flat()),
-    problem: `The endpoints belong to different clusters: ${describeGroups(clusters)}.`,
+    members: namesOf(split.sides.slice(1).flat()),
+    problem: split.problem,
     advice:
-      'Clients that use them all see different data. Check --endpoints, and how each member was started. Then examine each cluster by itself.',
+      'Clients that use them all see different data. Check --endpoints, and how each member was started. If they were one cluster, each side may have writes that the other lacks, so keep clients to one side, and save a snapshot of each before you stop or replace a member. Then examine each side by itself.',
     command: atMembers(facts, responding(facts), ['endpoint', 'status'], { 'write-out': 'fields' }),
   };
 }

@@ -93,10 +93,10 @@ function rank({ severity, check }: Finding): number {
 
 /**
  * Whether a finding makes the cluster unhealthy. Postponed work may have been caused by the operator, as with move-leader, and a
- * fault that causes it is reported separately. A waiting endpoint is a process outside the cluster, such as a removed member.
+ * fault that causes it is reported separately.
  */
 export function isProblem({ check }: Finding): boolean {
-  return check !== 'postponed' && check !== 'endpoint-waiting';
+  return check !== 'postponed';
 }
 
 /** A healthy cluster has no findings. */

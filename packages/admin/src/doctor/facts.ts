@@ -11,7 +11,7 @@ export interface MemberFacts {
   readonly isLearner: boolean;
   /** Known only from a peer's metrics, as behind a proxy. Its URL is unknown, and it may be a learner. */
   readonly isUnlisted?: boolean | undefined;
-  /** It responded at one of the endpoints, but the member list lacks it. */
+  /** It responded at one of the endpoints, but the member list lacks it, or another process responds with its ID. */
   readonly isForeign?: boolean | undefined;
   /** The URL that responded, or else one that was tried. Undefined for a member that has never started. */
   readonly url: string | undefined;
@@ -149,6 +149,22 @@ export function peerIdsOf(metrics: Metrics): string[] {
 }
 
 export const namesOf = (members: readonly MemberFacts[]): string[] => members.map(({ name }) => name);
+
+/** The groups of members that agree on a value, largest first. */
+export function groups(
+  members: readonly MemberFacts[],
+  pick: (member: MemberFacts) => unknown,
+): MemberFacts[][] {
+  const values = new Set(members.map(pick).filter((value) => value !== undefined));
+  return [...values]
+    .map((value) => members.filter((one) => pick(one) === value))
+    .sort((a, b) => b.length - a.length);
+}
+
+export const describeGroups = (parts: readonly MemberFacts[][]): string =>
+  parts.map((part) => namesOf(part).join(', ')).join(' versus ');
+
+export const hasFailedRead = ({ read }: MemberFacts): boolean => read !== undefined && 'error' in read;
 
 /** An etcdctl command for the examined cluster. */
 export function etcdctl(facts: ClusterFacts, words: readonly string[], options?: CommandOptions): string {

@@ -1,8 +1,15 @@
 // Findings about links that pass small packets and drop large ones. Their symptoms look like a firewall or a hung disk.
 import { increase } from '../metrics.ts';
 import { checkAgain } from './commands.ts';
-import { bytesPerSecondFrom, dropsLargePackets, hasFailedRead, isSick } from './condition.ts';
-import { type ClusterFacts, type Finding, leaderOf, type RespondingMember, responding } from './facts.ts';
+import { bytesPerSecondFrom, dropsLargePackets, isSick } from './condition.ts';
+import {
+  type ClusterFacts,
+  type Finding,
+  hasFailedRead,
+  leaderOf,
+  type RespondingMember,
+  responding,
+} from './facts.ts';
 
 /** Raft's heartbeats, or the responses to them, take this many bytes a second. An idle stream's own heartbeats take fewer. */
 const HEARTBEAT_TRAFFIC = { min: 60, max: 10_000 };

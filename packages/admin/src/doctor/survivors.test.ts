@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose } from './diagnose.ts';
+import { diagnose, isProblem } from './diagnose.ts';
 import type { MemberFacts } from './facts.ts';
 import { connection, lacks, member, QUORATE, report } from './testing/members.ts';
 
@@ -141,4 +141,5 @@ test('doctor repeats why a process waits at an endpoint that is not a member', (
   const [finding] = diagnose({ members: [member('a')], nowMs: 0, connection, waitingEndpoints });
   assert.deepEqual([finding?.check, finding?.members], ['endpoint-waiting', ['http://b']]);
   assert.match(finding!.problem, /restart it to join again/);
+  assert.ok(isProblem(finding!), 'a client that uses this endpoint gets nothing');
 });

@@ -58,6 +58,16 @@ test('a pair is not protected until the holder has given the record back', () =>
   assert.doesNotMatch(text, /third|three/);
 });
 
+test("a holder's peer whose client port is closed is waiting, also if its reason cannot be read", () => {
+  for (const peerPort of ['responds', undefined] as const) {
+    const { checks, text } = examine(inState('a', 'holder', ALONE), { ...down('b'), peerPort });
+    assert.deepEqual(checks, ['warning member-waiting']);
+    assert.match(text, /closed until it has caught up with a\..* Do not stop or replace a/);
+    assert.doesNotMatch(text, /firewall/);
+  }
+  assert.match(examine(inState('a', 'protected'), { ...down('b'), peerPort: 'serving' }).text, /firewall/);
+});
+
 test('without its holder, a pair is told to start that member, and what a recovery gives up', () => {
   const { summary, checks, text } = examine(down('a'), waiter());
   assert.match(summary, RegExp(`^bad: The pair cannot serve without a\\..* record ${SINCE}`));

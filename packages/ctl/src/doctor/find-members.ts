@@ -1,6 +1,6 @@
 /** Finds the members of a cluster and a URL at which each responds, with or without a quorum or a login. */
 
-import { type MemberFacts, peerIdsOf } from '@quorate/admin';
+import { historyOf, type MemberFacts, peerIdsOf } from '@quorate/admin';
 import type { EtcdClient } from '@quorate/client';
 import { printableEndpoints } from '../cli/advice.ts';
 import { type GetSettings, httpGet } from '../http-get.ts';
@@ -59,6 +59,31 @@ const hasPage = ({ metrics, isStatusOnly }: Scrape): boolean => metrics !== unde
 
 const isGrpcOnly = ({ isStatusOnly, clientPort }: Scrape): boolean =>
   isStatusOnly === true || clientPort === 'needs-login';
+
+/** Whether two responses with one ID come from two processes, such as a member and its separately restored twin. */
+function areTwins(a: Scrape, b: Scrape): boolean {
+  const [first, second] = [a, b].map(historyOf);
+  const startOf = ({ metrics }: Scrape): number =>
+    metrics?.samples('process_start_time_seconds')[0]?.value ?? Number.NaN;
+  return (
+    (first !== undefined && second !== undefined && first !== second) || Math.abs(startOf(a) - startOf(b)) > 1
+  );
+}
+
+/** The endpoints at which another process responds than at the first endpoint with the same ID. */
+function twinsAmong(pages: readonly Scrape[]): FoundMember[] {
+  return pages
+    .filter((page) => areTwins(pages.find(({ id }) => id === page.id) ?? page, page))
+    .map((page) => ({
+      ...page,
+      id: page.id ?? '',
+      name: page.url,
+      isLearner: false,
+      isForeign: true,
+      clientURLs: [],
+      peerURLs: [],
+    }));
+}
 
 /** Whether a URL that serves metrics also serves gRPC. If it is the member's only client URL, this is assumed without a request. */
 async function servesBoth(
@@ -163,6 +188,7 @@ export async function findMembers(
       note(`the endpoint ${printableEndpoints([url])}, ${outcome}: ${error}`);
       onUnlisted(endpoint);
     }
+    members.push(...twinsAmong(responded.filter(hasPage)));
     return members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   }
   return given.map((one) => ({
