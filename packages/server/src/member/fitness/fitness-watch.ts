@@ -1,6 +1,6 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
 
-import { Quorum } from '@quorate/admin/voters';
+import { majorityOf, Quorum } from '@quorate/admin/voters';
 import type { DiskSpace } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type Fitness, SICK_CAUSES, type SickCause, type Sickness } from '../../contracts/fitness.ts';
@@ -290,8 +290,10 @@ export class FitnessWatch implements Fitness {
 
   /** Whether an election could succeed here. Peers that have a leader do not respond to this member's campaigns. */
   #reachesQuorum(withinTimeouts: number): boolean {
-    const { cluster, contact } = this.#context;
-    return this.#quorum.canServe(
+    const { cluster, contact, node } = this.#context;
+    // A member of a pair tries to take the record before it is sick. If it has not got it by then, it may be cut off from the witness too.
+    const mayTakeOver = node.isQuorumAlone || !this.#holds('no-leader');
+    return (mayTakeOver ? this.#quorum : majorityOf(cluster.members())).canServe(
       ({ id }) => id === cluster.localId || !this.#lasted(contact.silentTicksOf(id), withinTimeouts),
     );
   }

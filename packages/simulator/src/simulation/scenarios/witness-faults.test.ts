@@ -61,6 +61,19 @@ test('a member that reaches neither its peer nor the witness sends its clients t
     mend();
   }));
 
+for (const victim of ['first', 'second'] as const) {
+  test(`the isolated ${victim} member does not expect to serve again while its call to the witness hangs`, () =>
+    runPair({}, async (pair) => {
+      const node = pair[victim];
+      pair.witness.cutOff.add(node);
+      const mend = pair.cutLink();
+      await pair.scenario.until('a sick member', 10_000, () => node.member?.fitness.sickness !== undefined);
+      assert.equal(pair.statusOf(node)?.problem, undefined, 'the call has not timed out yet');
+      assert.equal(node.member?.fitness.sickness?.isEnding, false);
+      mend();
+    }));
+}
+
 test('a witness that takes longer than an election timeout to respond is still taken', () =>
   runPair({}, async (pair) => {
     const { first, second, witness, scenario } = pair;
