@@ -10,7 +10,7 @@ slow_files=(test/src/bundle/{node-flags,rewritten}.long
   test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor{,-listeners}},storage/{large-v2-store,failing-maintenance}}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
   packages/ctl/src/etcdutl/repair-backup.long
-  test/src/{docs/runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
+  test/src/{docs/{,pair-}runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
 slow_cluster_files=(test/src/cluster/{evidence,histories,restored-survivor,small-heap,piles{,-stored,-waking},large-clusters.timed}.long)
 
 system_packages() {
@@ -285,6 +285,13 @@ incidents() {
   npm ci --prefix test/peers/node --no-audit --no-fund
   use_archive_runtime
   PATH=$tools/conda/bin:$PATH npm run --silent conformance -- incidents
+}
+
+# The same clients through more incidents, on a pair beside three members.
+pair_incidents() {
+  npm ci --prefix test/peers/node --no-audit --no-fund
+  use_archive_runtime
+  npm run --silent conformance -- pair-incidents
 }
 
 # Slow disks, CPUs, links and DNS, beside Go etcd.

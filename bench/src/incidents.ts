@@ -50,6 +50,14 @@ export function partition(...members: readonly RunningServer[]): Repair {
   return dropPackets(...members.flatMap(({ peerHost }) => [`ip saddr ${peerHost}`, `ip daddr ${peerHost}`]));
 }
 
+export function breakLink({ peerHost: a }: RunningServer, { peerHost: b }: RunningServer): Repair {
+  return dropPackets(`ip saddr ${a} ip daddr ${b}`, `ip saddr ${b} ip daddr ${a}`);
+}
+
+export function losePackets(members: readonly RunningServer[]): Repair {
+  return dropPackets(...members.map(({ peerHost }) => `ip daddr ${peerHost} numgen random mod 100 < 5`));
+}
+
 export function hangDisk({ syncGate }: RunningServer): Repair {
   writeFileSync(syncGate, '');
   return () => rmSync(syncGate);
@@ -88,8 +96,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
   },
   [PLOTTED_INCIDENT]: {
     row: 'the link between the leader and one follower is down',
-    run: ([{ peerHost: a }, { peerHost: b }]) =>
-      lasting(dropPackets(`ip saddr ${a} ip daddr ${b}`, `ip saddr ${b} ip daddr ${a}`)),
+    run: ([leader, follower]) => lasting(breakLink(leader, follower)),
   },
   'follower-disk-hangs': {
     row: "a follower's disk hangs",
@@ -124,9 +131,6 @@ export const incidents: Readonly<Record<string, Incident>> = {
   'leader-killed': { row: 'the leader is killed', run: ([leader]) => leader.kill().then(() => lasting()) },
   'packet-loss': {
     row: 'peer links lose 5 % of packets',
-    run: (members) =>
-      lasting(
-        dropPackets(...members.map(({ peerHost }) => `ip daddr ${peerHost} numgen random mod 100 < 5`)),
-      ),
+    run: (members) => lasting(losePackets(members)),
   },
 };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '@quorate/base/testing';
+import { testDirectory, until } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
 import { nodeDisk } from '@quorate/host';
 import { dataPaths, updateRecord } from '@quorate/server/internal';
@@ -12,6 +12,7 @@ import { eventually, programOf, TestCluster, type TestMember } from '../harness/
 import { leaveBehind } from '../harness/compaction.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 import { recordOf } from '../harness/record.ts';
+import { untilProtected } from '../harness/witness.ts';
 import { canTraceSyncs, SyncTracer } from '../robustness/sync-trouble.ts';
 
 const skip = canTraceSyncs ? false : 'needs strace';
@@ -24,39 +25,45 @@ const STRACE = [
 ] as const;
 const DISK_WRITES = /^(\w*write\w*\(\d+<\/|open.*O_(CREAT|TRUNC)|(?!\w*write|\w*stat|open)\w+\().*/gm;
 
-test('a leader whose disk hangs stays responsive, and its client continues elsewhere', {
-  skip,
-}, async (t) => {
-  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
-  t.after(() => cluster.dispose());
-  const sick = await cluster.leader();
-  const others = cluster.members.filter((member) => member !== sick);
-  // Without health checks, only the member's refusal can move the client.
-  const client = new EtcdClient({
-    endpoints: [sick, ...others].map(({ clientURL }) => clientURL),
-    healthCheckIntervalMs: 0,
-  });
-  t.after(() => client.close());
-  await client.put('before', '1');
-  const page = (path: string): Promise<Response> =>
-    fetch(sick.clientURL + path, { signal: AbortSignal.timeout(5000) });
-
-  const tracer = SyncTracer.slow(sick.pid, 300_000);
-  try {
-    await eventually('the member to report its disk', 60_000, async () => {
-      await others[0]?.put('traffic', '1');
-      const metrics = await (await page('/metrics')).text();
-      return metrics.includes('quorate_member_sick{reason="disk-stalled"} 1') || undefined;
+for (const isPair of [false, true])
+  test(`a leader ${isPair ? 'of a pair ' : ''}whose disk hangs stays responsive, and its client continues elsewhere`, {
+    skip,
+  }, async (t) => {
+    const cluster = await TestCluster.start(
+      isPair
+        ? { kinds: ['ours', 'ours'], args: [`--witness-url=file://${testDirectory()}`] }
+        : { kinds: ['ours', 'ours', 'ours'] },
+    );
+    t.after(() => cluster.dispose());
+    if (isPair) await untilProtected(cluster.members);
+    const sick = await cluster.leader();
+    const others = cluster.members.filter((member) => member !== sick);
+    // Without health checks, only the member's refusal can move the client.
+    const client = new EtcdClient({
+      endpoints: [sick, ...others].map(({ clientURL }) => clientURL),
+      healthCheckIntervalMs: 0,
     });
-    assert.deepEqual([(await page('/readyz')).status, (await page('/livez')).status], [503, 200]);
-    assert.equal(await sick.get('before', { serializable: true }), '1');
-    await client.put('during', '1');
-  } finally {
-    await tracer.stop();
-  }
-  await cluster.healthy();
-  assert.equal(await sick.get('during'), '1');
-});
+    t.after(() => client.close());
+    await client.put('before', '1');
+    const page = (path: string): Promise<Response> =>
+      fetch(sick.clientURL + path, { signal: AbortSignal.timeout(5000) });
+
+    const tracer = SyncTracer.slow(sick.pid, 300_000);
+    try {
+      await eventually('the member to report its disk', 60_000, async () => {
+        await others[0]?.put('traffic', '1');
+        const metrics = await (await page('/metrics')).text();
+        return metrics.includes('quorate_member_sick{reason="disk-stalled"} 1') || undefined;
+      });
+      assert.deepEqual([(await page('/readyz')).status, (await page('/livez')).status], [503, 200]);
+      assert.equal(await sick.get('before', { serializable: true }), '1');
+      await client.put('during', '1');
+    } finally {
+      await tracer.stop();
+    }
+    await cluster.healthy();
+    assert.equal(await sick.get('during'), '1');
+  });
 
 test('the thread that serves clients never writes to a disk, so a frozen one cannot block it there', {
   skip,

@@ -11,7 +11,7 @@ import { hasCommands } from '../robustness/commands.ts';
 const RUNNER = fileURLToPath(new URL('incidents/run.js', import.meta.url));
 const noTools = !hasCommands('strace', 'nft', 'prlimit') && 'needs strace, nft and prlimit';
 
-for (const kind of ['ours', 'go'] as const) {
+for (const kind of ['ours', 'pair', 'go'] as const) {
   const skip = noIsolation || noTools || (kind === 'go' && missing(GO_ETCD));
   test(`doctor names each incident, and its command acts on that cluster only (${kind})`, {
     skip,

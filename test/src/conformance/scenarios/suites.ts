@@ -16,7 +16,7 @@ import { helmLifecycle } from './helm/lifecycle.ts';
 import { names } from './helm/names.ts';
 import { standardTools } from './helm/standard-tools.ts';
 import { upgrades } from './helm/upgrades.ts';
-import { allIncidents, shortIncidents } from './incidents/comparison.ts';
+import { allIncidents, incidentsOfPair, shortIncidents } from './incidents/comparison.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kubernetesFlood } from './kubernetes-flood.ts';
 import { kubernetesObjects } from './kubernetes-objects.ts';
@@ -54,6 +54,7 @@ export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
   ],
   shedding: [clientLibraries, shortIncidents],
   incidents: allIncidents,
+  'pair-incidents': incidentsOfPair,
   trial: [trial],
   patroni: [patroni],
   etcd33: [etcd33],

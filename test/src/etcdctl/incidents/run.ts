@@ -1,35 +1,54 @@
 // Plays every incident on one cluster, beside a healthy one on the default port. It must run in private namespaces.
-// Usage: run.js ours|go [PATTERN]
+// Usage: run.js ours|pair|go [PATTERN]
 import assert from 'node:assert/strict';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Finding, Metrics } from '@quorate/admin';
 import { eventually, TestMember } from '../../harness/cluster.ts';
 import { run } from '../../robustness/commands.ts';
-import { PASSWORD, SHELLS, Stage } from './stage.ts';
-import { INCIDENTS, type Incident } from './table.ts';
+import { PASSWORD, SHELLS, type Shape, Stage } from './stage.ts';
+import { INCIDENTS, INTACT, type Incident, type Summary } from './table.ts';
 
 async function requestsServedBy(member: TestMember): Promise<number> {
   const metrics = new Metrics(await (await fetch(`${member.clientURL}/metrics`)).text());
   return metrics.sum('grpc_server_started_total') + metrics.sum('etcd_http_received_total');
 }
 
-async function expectHealthy(stage: Stage): Promise<void> {
+const patternOf = ({ witness }: Stage, { three, pair }: Summary): RegExp =>
+  witness === undefined ? three : pair;
+
+/** The client tries the victim first. */
+async function expectWrite(stage: Stage): Promise<void> {
+  const client = stage.client(...stage.members.toReversed());
+  await eventually('a write during the incident', 30_000, () =>
+    client.kv.put('k', 'v', {}, { timeoutMs: 10_000 }),
+  ).finally(() => client.close());
+}
+
+/** By default, the cluster may have gained a voter. */
+async function expectHealthy(
+  stage: Stage,
+  expected = /can survive (1 member failure|the failure of either member)/,
+): Promise<void> {
   await stage.examine(({ findings, summary }) => {
     assert.deepEqual(findings, []);
-    assert.match(summary, /can survive 1 member failure/);
+    assert.match(summary, expected);
   });
 }
 
 async function play(stage: Stage, incident: Incident, bystander: TestMember): Promise<string> {
+  // A pair needs a moment to register again after a change of its members.
+  if (stage.witness !== undefined) await expectHealthy(stage, INTACT.pair);
   await stage.leadFromFirst();
   const { repair, cleanUp } = await incident.stage(stage);
   const { findings } = await stage.examine(({ findings, summary }) => {
-    assert.equal(findings.length, 1);
-    const [{ check, members, problem }] = findings as [Finding];
-    assert.match(`${check}:${members}: ${problem}`, incident.finding);
-    assert.match(summary, incident.summary);
+    const expected = (stage.witness && incident.pairFindings) || [incident.finding];
+    assert.equal(findings.length, expected.length);
+    for (const [at, { check, members, problem }] of findings.entries())
+      assert.match(`${check}:${members}: ${problem}`, expected[at] as RegExp);
+    assert.match(summary, patternOf(stage, incident.summary));
   });
+  if (stage.kind === 'ours' && !incident.stopsWrites) await expectWrite(stage);
   assert.ok(!JSON.stringify(findings).includes(PASSWORD));
   const { command } = findings[0] as Finding;
   assert.match(command, incident.command);
@@ -42,7 +61,9 @@ async function play(stage: Stage, incident: Incident, bystander: TestMember): Pr
     assert.equal(code, 0, output);
     assert.match(
       stdout,
-      isRecheck ? /3 of 3 voting members.*No problems found/s : (incident.prints ?? /./),
+      isRecheck
+        ? RegExp(`${patternOf(stage, INTACT).source}.*No problems found`, 's')
+        : (incident.prints ?? /./),
       output,
     );
     return true;
@@ -60,7 +81,7 @@ assert.ok(
   process.ppid === 1 && Object.keys(networkInterfaces()).join() === 'lo',
   'not in private namespaces',
 );
-const [kind, pattern = ''] = process.argv.slice(2) as ['ours' | 'go', string?];
+const [kind, pattern = ''] = process.argv.slice(2) as [Shape, string?];
 // The test machine's own disk must not be a finding.
 await run('mount', ['-t', 'tmpfs', 'none', tmpdir()]);
 const bystander = new TestMember('default', 'ours', 2379, 2380, join(tmpdir(), 'bystander'));

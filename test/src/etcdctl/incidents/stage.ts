@@ -1,4 +1,4 @@
-// A cluster of three with TLS, authentication and an archive, and an operator's shell that reaches it.
+// A cluster of three, or a pair with a witness, with TLS, authentication and an archive, and an operator's shell that reaches it.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -13,6 +13,8 @@ import { run } from '../../robustness/commands.ts';
 export const PASSWORD = 'a-s3cret';
 export const QUOTA_BYTES = 16 * 1024 * 1024;
 const SETTLE_MS = 60_000;
+
+export type Shape = 'ours' | 'pair' | 'go';
 
 export interface Report {
   readonly summary: string;
@@ -39,13 +41,16 @@ export function paste(
 
 export class Stage {
   readonly kind: 'ours' | 'go';
+  /** The witness's directory, which takes the place of m2 in a pair. */
+  readonly witness: string | undefined;
   readonly cluster: TestCluster;
   shell: (typeof SHELLS)[number] = 'flags';
   /** A space in the path checks the quoting. */
   readonly #certificates = join(tmpdir(), 'the certificates');
 
-  constructor(kind: 'ours' | 'go') {
-    this.kind = kind;
+  constructor(shape: Shape) {
+    this.kind = shape === 'go' ? 'go' : 'ours';
+    this.witness = shape === 'pair' ? join(tmpdir(), 'witness') : undefined;
     this.cluster = new TestCluster(
       [
         '--strict-reconfig-check=false',
@@ -53,20 +58,30 @@ export class Stage {
         '--enable-v2=false',
         `--quota-backend-bytes=${QUOTA_BYTES}`,
       ],
-      [`--archive-url=file://${join(tmpdir(), 'archive')}`],
+      [
+        `--archive-url=file://${join(tmpdir(), 'archive')}`,
+        ...(this.witness ? [`--witness-url=file://${this.witness}`] : []),
+      ],
     );
   }
 
-  /** The operator's endpoint is m1, and most incidents strike m3. */
-  get members(): [TestMember, TestMember, TestMember] {
-    return this.cluster.members.slice(0, 3) as [TestMember, TestMember, TestMember];
+  /** The operator's endpoint is m1. */
+  get members(): [TestMember, ...TestMember[]] {
+    const [m1, m2, m3] = this.cluster.members as [TestMember, TestMember, TestMember];
+    return this.witness === undefined ? [m1, m2, m3] : [m1, m3];
+  }
+
+  /** Most incidents strike m3. */
+  get victim(): TestMember {
+    return this.cluster.members[2] as TestMember;
   }
 
   async create(): Promise<void> {
     const certs = ['certs', `--dir=${this.#certificates}`, '--member=node=127.0.0.1'];
     await run(process.execPath, [command('etcdutl'), ...certs]);
     while (this.cluster.members.length < 3) await this.cluster.make(this.kind);
-    const volume = this.members[2].dataDir;
+    if (this.witness !== undefined) mkdirSync(this.witness);
+    const volume = this.victim.dataDir;
     mkdirSync(volume);
     await run('mount', ['-t', 'tmpfs', '-o', 'size=512m,mode=700', 'none', volume]);
     for (const member of this.members) this.start(member, [], 'new', this.members);
@@ -98,9 +113,14 @@ export class Stage {
     ]);
   }
 
-  client(member: TestMember): EtcdClient {
+  client(...members: TestMember[]): EtcdClient {
     const tls = { ca: readFileSync(this.#file('ca.crt')) };
-    return new EtcdClient({ endpoints: [this.urlOf(member)], tls, username: 'root', password: PASSWORD });
+    return new EtcdClient({
+      endpoints: members.map((member) => this.urlOf(member)),
+      tls,
+      username: 'root',
+      password: PASSWORD,
+    });
   }
 
   async using<T>(member: TestMember, work: (client: EtcdClient) => Promise<T>): Promise<T> {

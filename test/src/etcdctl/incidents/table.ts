@@ -1,5 +1,5 @@
 // The incidents, each with the one finding that doctor must report for it.
-import { rmSync, statfsSync } from 'node:fs';
+import { renameSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type EtcdClient, hasReason } from '@quorate/client';
@@ -15,20 +15,36 @@ interface Staged {
   cleanUp?(): Promise<unknown>;
 }
 
+export interface Summary {
+  readonly three: RegExp;
+  readonly pair: RegExp;
+}
+
 export interface Incident {
   readonly name: string;
   readonly alsoOnGo?: true;
   stage(stage: Stage): Promise<Staged>;
   /** Matches `CHECK:MEMBERS: PROBLEM`. */
   readonly finding: RegExp;
-  readonly summary: RegExp;
+  /** For a pair, if they differ: one for each finding, because its witness can have one too. */
+  readonly pairFindings?: readonly RegExp[];
+  readonly summary: Summary;
+  /** Otherwise a client that knows every endpoint must be able to write during the incident. */
+  readonly stopsWrites?: true;
   readonly command: RegExp;
   /** The output of the command. */
   readonly prints?: RegExp;
 }
 
-const INTACT = /can survive 1 member failure\. 3 of 3/;
-const AT_RISK = /cannot survive another failure\. 2 of 3/;
+export const INTACT: Summary = {
+  three: /can survive 1 member failure\. 3 of 3/,
+  pair: /can survive the failure of either member\. 2 of 2/,
+};
+const AT_RISK: Summary = {
+  three: /cannot survive another failure\. 2 of 3/,
+  pair: /cannot survive the failure of m1\. 1 of 2 .* m1 has served alone/,
+};
+const ANY: Summary = { three: /voting members/, pair: /voting members/ };
 const RECHECK = / doctor$/;
 
 function write(stage: Stage, count: number): Promise<void> {
@@ -84,27 +100,36 @@ export const INCIDENTS: readonly Incident[] = [
   {
     name: 'a member is killed',
     async stage(stage) {
-      await stage.members[2].end('SIGKILL');
-      return { repair: () => restart(stage, stage.members[2]) };
+      await stage.victim.end('SIGKILL');
+      return { repair: () => restart(stage, stage.victim) };
     },
     finding: /^member-down:m3: m3 is down: .*connection refused/,
     summary: AT_RISK,
     command: RECHECK,
   },
   {
-    name: 'two members are killed',
+    name: 'two members are killed, or one and the witness',
     async stage(stage) {
       const [, ...lost] = stage.members;
+      const { witness } = stage;
+      if (witness !== undefined) renameSync(witness, `${witness}.lost`);
       await Promise.all(lost.map((member) => member.end('SIGKILL')));
-      return { repair: () => restart(stage, ...lost) };
+      return {
+        repair() {
+          if (witness !== undefined) renameSync(`${witness}.lost`, witness);
+          return restart(stage, ...lost);
+        },
+      };
     },
     finding: /^quorum:m2,m3: The cluster has lost quorum.* m2 is down.* m3 is down/,
-    summary: /lost quorum\. 1 of 3/,
+    pairFindings: [/^quorum:m3: The cluster has lost quorum.* m3 is down/, /^witness:m1: .*does not exist/],
+    summary: { three: /lost quorum\. 1 of 3/, pair: /lost quorum\. 1 of 2/ },
+    stopsWrites: true,
     command: RECHECK,
   },
   {
     name: 'a process is suspended',
-    async stage({ members: [, , member] }) {
+    async stage({ victim: member }) {
       member.signal('SIGSTOP');
       return { repair: async () => member.signal('SIGCONT') };
     },
@@ -116,7 +141,7 @@ export const INCIDENTS: readonly Incident[] = [
     name: 'a disk hangs',
     alsoOnGo: true,
     async stage(stage) {
-      const tracer = SyncTracer.slow(stage.members[2].pid, 200_000);
+      const tracer = SyncTracer.slow(stage.victim.pid, 200_000);
       const stop = keepBusy(1, () => write(stage, 1));
       return { repair: () => Promise.all([stop(), tracer.stop()]) };
     },
@@ -129,8 +154,8 @@ export const INCIDENTS: readonly Incident[] = [
     alsoOnGo: true,
     async stage(stage) {
       await write(stage, 200);
-      const tracer = SyncTracer.slow(stage.members[2].pid, 60);
-      const client = stage.client(stage.members[2]);
+      const tracer = SyncTracer.slow(stage.victim.pid, 60);
+      const client = stage.client(stage.victim);
       const stop = keepBusy(1, () => client.kv.put('k', 'v'));
       return {
         async repair() {
@@ -151,7 +176,7 @@ export const INCIDENTS: readonly Incident[] = [
   ].map(
     ({ state, freeBytes, summary }): Incident => ({
       name: `a volume is ${state}`,
-      async stage({ members: [, , { dataDir }] }) {
+      async stage({ victim: { dataDir } }) {
         const { bavail, bsize } = statfsSync(dataDir);
         const filler = join(dataDir, 'filler');
         await run('fallocate', ['-l', `${bavail * bsize - freeBytes}`, filler]);
@@ -165,20 +190,20 @@ export const INCIDENTS: readonly Incident[] = [
   {
     name: 'a firewall blocks one direction',
     alsoOnGo: true,
-    async stage({ members: [, , { peerPort }] }) {
+    async stage({ victim: { peerPort } }) {
       return filterPackets(`tcp dport ${peerPort} reject with tcp reset`);
     },
     // Raft can use the other direction, but only once m3 has noticed that its old connections are dead.
     finding:
       /^(peer-link|member-cut-off):.*m1 cannot connect to m3, although m3 connects to m1: a one-way partition/,
-    summary: /voting members/,
+    summary: ANY,
     command: / member list$/,
     prints: /m1.*m3|m3.*m1/s,
   },
   {
     name: 'large packets to a client port are dropped',
     alsoOnGo: true,
-    stage: ({ members }) => dropLarge(members[2].clientPort),
+    stage: ({ victim }) => dropLarge(victim.clientPort),
     finding: /^mtu:m3: The link between this host and m3 passes small packets/,
     summary: INTACT,
     command: RECHECK,
@@ -193,13 +218,14 @@ export const INCIDENTS: readonly Incident[] = [
       return staged;
     },
     finding: /^mtu:.* passes small packets and drops large ones/,
-    summary: /voting members/,
+    summary: ANY,
+    stopsWrites: true,
     command: RECHECK,
   },
   {
     name: 'a client leaks connections',
     async stage(stage) {
-      const [, , member] = stage.members;
+      const member = stage.victim;
       member.program = ['prlimit', '--nofile=300:300', ...programOf(stage.kind)];
       await restart(stage, member);
       member.program = undefined;
@@ -226,7 +252,7 @@ export const INCIDENTS: readonly Incident[] = [
   {
     name: 'a member with an empty disk waits for credentials',
     async stage(stage) {
-      const [, , member] = stage.members;
+      const member = stage.victim;
       await member.end('SIGKILL');
       stage.start(member, ['--self-heal', `--data-dir=${member.dataDir}-empty`], 'new');
       return { repair: () => restart(stage, member) };
@@ -242,7 +268,10 @@ export const INCIDENTS: readonly Incident[] = [
       return {};
     },
     finding: /^member-down:\w+: \w+ was added but has never started/,
-    summary: /cannot survive another failure\. 3 of 4/,
+    summary: {
+      three: /cannot survive another failure\. 3 of 4/,
+      pair: /cannot survive another failure\. 2 of 3/,
+    },
     command: / member remove \w+$/,
   },
   {
@@ -279,12 +308,13 @@ export const INCIDENTS: readonly Incident[] = [
     },
     finding: /^alarm:m\d(,m\d)*: The NOSPACE alarm is raised/,
     summary: INTACT,
+    stopsWrites: true,
     command: / compaction .* && .* defrag && .* alarm disarm$/,
   },
   {
     name: 'a client overloads a member with scans',
     async stage(stage) {
-      const client = stage.client(stage.members[2]);
+      const client = stage.client(stage.victim);
       const keys = Array.from({ length: 5000 }, (_, at) => `/scanned/${at}`);
       for (let at = 0; at < keys.length; at += 1000)
         await Promise.all(keys.slice(at, at + 1000).map((key) => client.kv.put(key, 'v')));
@@ -294,7 +324,7 @@ export const INCIDENTS: readonly Incident[] = [
       return { repair: () => stop().then(() => client.close()) };
     },
     finding: /^overload:m3: m3 is overloaded/,
-    summary: /voting members/,
+    summary: ANY,
     command: / top --once$/,
     prints: /\/scanned\//,
   },

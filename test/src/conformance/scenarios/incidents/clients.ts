@@ -86,7 +86,9 @@ export function startBalancer(ports: readonly number[]): void {
   assert.ok(config, 'the guide has a configuration for HAProxy');
   writeFileSync(
     'haproxy.cfg',
-    config.replace(/10\.0\.0\.(\d):2379/g, (_, number) => `127.0.0.1:${ports[number - 1]}`),
+    config.replace(/^(.*)10\.0\.0\.(\d):2379(.*)$/gm, (_, before, number, after) =>
+      number > ports.length ? '' : `${before}127.0.0.1:${ports[number - 1]}${after}`,
+    ),
   );
   start('haproxy', ['haproxy', '-db', '-f', 'haproxy.cfg']);
 }

@@ -1,4 +1,5 @@
-// Clients × incidents, on Quorate and on Go etcd at the same time. Nothing that survives on Go etcd may be lost on Quorate.
+// Clients × incidents, on two clusters at the same time. Nothing that survives on Go etcd may be lost on Quorate, and nothing that
+// survives on three members may be lost on a pair.
 // TEST_ONLY selects incidents, and BENCH_QUORATE another build's bin/etcd. The tables are written to .cache/incidents.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -6,7 +7,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { buildGo, type Contender, programOf } from '../../../../../bench/dist/programs.js';
+import { buildGo, programOf } from '../../../../../bench/dist/programs.js';
 import { isolated } from '../../../harness/isolation.ts';
 import { projectRoot } from '../../../harness/process.ts';
 import { isSelected } from '../../../harness/settings.ts';
@@ -21,25 +22,30 @@ import {
   type Outcome,
   type Outcomes,
   type Plan,
+  pairIncidents,
   requestGapMs,
   requestsOf,
+  type Side,
   titleOf,
 } from './table.ts';
 
 /** Elections and TCP's retransmissions end an incident at a random time, so the requests of this long may fare differently. */
 const JITTER_MS = 2400;
+/** Three members commit without a stalled disk at once, whereas a pair first waits this long for it. */
+const PAIR_STALL_MS = 2000;
+const NAMES: Record<Side, string> = { quorate: 'Quorate', 'go-etcd': 'Go etcd', pair: 'A pair' };
 const REPORTS = join(projectRoot, '.cache/incidents');
 
 /** @returns the function that waits for the outcomes of the next incident */
-function startStage(contender: Contender, plan: Plan): () => Promise<Outcomes> {
-  mkdirSync(contender);
-  const args = [fileURLToPath(new URL('main.js', import.meta.url)), contender, JSON.stringify(plan)];
+function startStage(side: Side, plan: Plan): () => Promise<Outcomes> {
+  mkdirSync(side);
+  const args = [fileURLToPath(new URL('main.js', import.meta.url)), side, JSON.stringify(plan)];
   const child = spawn(...isolated(process.execPath, args), {
-    cwd: contender,
+    cwd: side,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  return async () => JSON.parse((await lines.next()).value ?? assert.fail(`the run on ${contender} failed`));
+  return async () => JSON.parse((await lines.next()).value ?? assert.fail(`the run on ${side} failed`));
 }
 
 function describe({ requests, failed, lost }: Outcome): string {
@@ -49,21 +55,38 @@ function describe({ requests, failed, lost }: Outcome): string {
   );
 }
 
-export function regressions(incident: Incident, name: string, ours: Outcome, theirs: Outcome): string[] {
+export function regressions(
+  incident: Incident,
+  name: string,
+  ours: Outcome,
+  theirs: Outcome,
+  subject: Side = 'quorate',
+): string[] {
   const { fault, seconds } = incident;
-  const { copies = 1, maxFailed = Number.POSITIVE_INFINITY } = ROWS.find((row) => row.name === name) ?? {};
+  const {
+    library,
+    copies = 1,
+    maxFailed = Number.POSITIVE_INFINITY,
+  } = ROWS.find((row) => row.name === name) ?? {};
+  // Quorate's client leaves a sick member by itself. On three members too, chance decides whether the next compaction comes first.
+  const isChance = (reason: string): boolean =>
+    subject === 'pair' && library === 'quorate' && reason === 'compacted';
   const found = ours.lost
+    .filter(({ reason }) => !isChance(reason))
     .filter(({ what }) => !theirs.lost.some((other) => other.what === what))
     .map(({ what, reason }) => `lost its ${what}: ${reason}`);
+  const excusedMs = JITTER_MS + (subject === 'pair' && fault === 'stalled disk' ? PAIR_STALL_MS : 0);
   // The jitter alone would excuse every request of a short incident.
-  const margin = Math.min(JITTER_MS / requestGapMs(incident), requestsOf(incident) / 2);
-  const isWorse = ours.failed.length > theirs.failed.length + copies * margin;
+  const margin = Math.min(excusedMs / requestGapMs(incident), requestsOf(incident) / 2);
+  // A frozen member sends nobody away, and has two of three copies of a client in a pair, where it has one among three members.
+  const share = subject === 'pair' && fault === 'frozen process' && copies > 1 ? 2 : 1;
+  const isWorse = ours.failed.length > share * theirs.failed.length + copies * margin;
   const missesTarget =
     seconds >= 20 && fault !== 'partition of all' && ours.failed.length >= maxFailed * ours.requests;
   if (isWorse || missesTarget) {
     const errors = [...new Set(ours.failed)].join('; ');
     found.push(
-      `${ours.failed.length} of ${ours.requests} requests failed, and ${theirs.failed.length} on Go etcd: ${errors}`,
+      `${ours.failed.length} of ${ours.requests} requests failed, and ${theirs.failed.length} on the other cluster: ${errors}`,
     );
   }
   return found;
@@ -79,28 +102,32 @@ function comparison(title: string, plan: Plan, programs: readonly string[] = [])
       // Built here, so that the two runs do not write the same files.
       buildGoDriver();
       buildGo('bench/loadgen/slowdisk', 'slowdisk');
-      programOf('go-etcd');
-      const [onQuorate, onGo] = [
-        startStage('quorate', { ...plan, incidents }),
-        startStage('go-etcd', { ...plan, incidents }),
-      ];
+      const [subject, reference] = plan.sides;
+      if (reference === 'go-etcd') programOf(reference);
+      const onSubject = startStage(subject, { ...plan, incidents });
+      const onReference = startStage(reference, { ...plan, incidents });
       const report = join(REPORTS, `${title.replaceAll(' ', '-')}.md`);
       mkdirSync(REPORTS, { recursive: true });
-      writeFileSync(report, '| Incident | Client | Go etcd | Quorate |\n|---|---|---|---|\n');
+      writeFileSync(
+        report,
+        `| Incident | Client | ${NAMES[reference]} | ${NAMES[subject]} |\n|---|---|---|---|\n`,
+      );
 
-      check('no client loses what it keeps on Go etcd, and no acknowledged put is lost or applied twice');
+      check(
+        `no client loses what it keeps on ${NAMES[reference]}, and no acknowledged put is lost or applied twice`,
+      );
       const found: string[] = [];
       for (const incident of incidents) {
-        const [quorate, go] = await Promise.all([onQuorate(), onGo()]);
-        for (const [name, ours] of Object.entries(quorate)) {
-          const theirs = go[name] as Outcome;
+        const [outcomes, expected] = await Promise.all([onSubject(), onReference()]);
+        for (const [name, ours] of Object.entries(outcomes)) {
+          const theirs = expected[name] as Outcome;
           appendFileSync(
             report,
             `| ${titleOf(incident)} | ${name} | ${describe(theirs)} | ${describe(ours)} |\n`,
           );
           const judged = plan.isUntimed === true ? { ...ours, failed: [] } : ours;
           found.push(
-            ...regressions(incident, name, judged, theirs).map(
+            ...regressions(incident, name, judged, theirs, subject).map(
               (text) => `${titleOf(incident)}: ${name}: ${text}`,
             ),
           );
@@ -111,11 +138,13 @@ function comparison(title: string, plan: Plan, programs: readonly string[] = [])
   };
 }
 
+const BESIDE_GO = ['quorate', 'go-etcd'] as const;
 const LIGHT: Library[] = ['go', 'etcd3', 'grpc', 'gateway'];
 
 export const shortIncidents: Scenario = comparison('a short incident beside Go etcd', {
   incidents: INCIDENTS.slice(0, 1),
   libraries: LIGHT,
+  sides: BESIDE_GO,
   isUntimed: true,
   hasAuth: true,
   hasPatroni: false,
@@ -124,7 +153,13 @@ export const shortIncidents: Scenario = comparison('a short incident beside Go e
 export const allIncidents: readonly Scenario[] = [
   comparison(
     'incidents with auth',
-    { incidents: INCIDENTS, libraries: [...LIGHT, 'quorate', 'jetcd'], hasAuth: true, hasPatroni: false },
+    {
+      incidents: INCIDENTS,
+      libraries: [...LIGHT, 'quorate', 'jetcd'],
+      sides: BESIDE_GO,
+      hasAuth: true,
+      hasPatroni: false,
+    },
     ['java', JETCD],
   ),
   comparison(
@@ -132,9 +167,24 @@ export const allIncidents: readonly Scenario[] = [
     {
       incidents: INCIDENTS,
       libraries: [...LIGHT, 'quorate', 'jetcd', 'kubernetes'],
+      sides: BESIDE_GO,
       hasAuth: false,
       hasPatroni: true,
     },
     ['java', JETCD, ...KUBERNETES_PROGRAMS, ...patroni.programs],
   ),
 ];
+
+export const incidentsOfPair: readonly Scenario[] = [false, true].map((hitsLeader) =>
+  comparison(
+    `incidents of a pair's ${hitsLeader ? 'leader' : 'follower'}`,
+    {
+      incidents: pairIncidents({ hitsLeader }),
+      libraries: [...LIGHT, 'quorate'],
+      sides: ['pair', 'quorate'],
+      hasAuth: hitsLeader,
+      hasPatroni: false,
+    },
+    ['mkfs.ext4', 'fallocate'],
+  ),
+);

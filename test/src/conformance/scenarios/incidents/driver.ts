@@ -58,13 +58,14 @@ export function quorateDriver(): Driver {
       case 'get':
         return client.get(key);
       case 'watch':
-        return new Promise((ended) =>
+        return new Promise((_, reject) =>
           client.watch(
             { key },
             {
-              onResponse({ events, canceled }) {
+              onResponse({ events, canceled, cancelReason, compactRevision }) {
                 for (const { kv } of events) if (kv !== undefined) onEvent?.(utf8Text(kv.value));
-                if (canceled) ended(undefined);
+                if (canceled)
+                  reject(new Error(compactRevision > 0 ? 'compacted' : `canceled: ${cancelReason}`));
               },
             },
           ),

@@ -1,22 +1,24 @@
-// Runs the incidents of a plan on one cluster, and prints the outcomes of each as a line of JSON: main CONTENDER PLAN.
+// Runs the incidents of a plan on one cluster, and prints the outcomes of each as a line of JSON: main SIDE PLAN.
 import assert from 'node:assert/strict';
 import { networkInterfaces } from 'node:os';
 import { prefixRangeEnd, utf8Bytes, utf8Text } from '@quorate/base';
 import { EtcdClient } from '@quorate/client';
-import type { Contender } from '../../../../../bench/dist/programs.js';
 import {
   findLeader,
   peerHostOf,
   type RunningServer,
-  startCluster,
+  type Setup,
+  startServer,
 } from '../../../../../bench/dist/servers.js';
 import { sleep } from '../../../harness/cluster.ts';
+import { MockS3 } from '../../../harness/mock-s3.ts';
 import { retry, run, whenOk } from '../scenario.ts';
 import { ROOT } from '../shedding/clients.ts';
 import { Application } from './application.ts';
 import { BALANCER_URL, DRIVERS, ROWS, startBalancer } from './clients.ts';
 import { startDatabase } from './database.ts';
 import {
+  endsProcess,
   FAULTS,
   type Incident,
   type Outcome,
@@ -24,9 +26,9 @@ import {
   type Plan,
   requestGapMs,
   requestsOf,
+  type Side,
 } from './table.ts';
 
-const PORTS = [27_100, 27_102, 27_104] as const;
 const COMPACTION_GAP_MS = 1000;
 /** A watch that stays silent for this long in a healthy cluster counts as lost. */
 const SETTLE_MS = 20_000;
@@ -36,13 +38,14 @@ assert.ok(
   'start it with `npm run conformance`',
 );
 const plan: Plan = JSON.parse(process.argv[3] as string);
+const side = process.argv[2] as Side;
+const contender = side === 'pair' ? 'quorate' : side;
+const PORTS = [27_100, 27_102, 27_104].slice(0, side === 'pair' ? 2 : 3);
 for (const port of PORTS) await run('ip', ['address', 'add', peerHostOf(port), 'dev', 'lo']);
-const contender = process.argv[2] as Contender;
-const { members } = await startCluster(contender, PORTS[0], {
-  ownPeerHosts: true,
-  hangsSyncs: true,
-  flags: ['--bcrypt-cost=4'],
-});
+const bucket = new Map<string, Uint8Array>();
+const members = await Promise.all(
+  PORTS.map(async (port) => startServer(contender, port, await setupOf(port), PORTS)),
+);
 const urls = members.map(({ url }) => url);
 if (plan.hasAuth) await enableAuth();
 startBalancer(PORTS);
@@ -53,6 +56,23 @@ const [drivers, database] = await Promise.all([
 for (const [at, incident] of plan.incidents.entries())
   console.log(JSON.stringify(await stage(incident, `i${at}/`)));
 process.exit(0);
+
+async function setupOf(port: number): Promise<Setup> {
+  const flags = ['--bcrypt-cost=4'];
+  if (side === 'pair') {
+    // Each member finds the bucket at its own peer address, so that a partition cuts it off from the witness too.
+    const s3 = await MockS3.start(undefined, { host: peerHostOf(port), objects: bucket });
+    Object.assign(process.env, s3.environment);
+    flags.push(`--witness-url=${s3.url('pair')}`);
+  }
+  const ownVolumes = plan.incidents.some(({ fault }) => fault === 'full disk');
+  return { ownPeerHosts: true, hangsSyncs: true, ownVolumes, flags };
+}
+
+async function untilProtected(): Promise<void> {
+  for (const url of urls)
+    await retry(async () => assert.match(await whenOk(`${url}/metrics`), /state="protected"} 1/));
+}
 
 async function enableAuth(): Promise<void> {
   for (const [path, body] of Object.entries({
@@ -147,7 +167,7 @@ function keepBusy(operator: EtcdClient, prefix: string, { fault }: Incident): ()
     const previous = revision;
     revision = (await operator.kv.put(`${prefix}busy`, 'busy')).header?.revision ?? 0;
     // With a restart, either server would lose the watches that happen to be on that member.
-    if (previous > 0 && fault !== 'restart') await operator.kv.compact({ revision: previous });
+    if (previous > 0 && !endsProcess(fault)) await operator.kv.compact({ revision: previous });
   };
   const running = (async () => {
     while (!isStopped)
@@ -177,6 +197,7 @@ async function sendRequests(
 
 async function stage(incident: Incident, prefix: string): Promise<Outcomes> {
   const victimPort = (await database?.memberPort()) ?? PORTS[0];
+  if (side === 'pair') await untilProtected();
   const victim = members.find(({ port }) => port === victimPort) as RunningServer;
   const other = members.find((member) => member !== victim) as RunningServer;
   await retry(() => makeLeader(incident.hitsLeader ? victim : other));
@@ -198,7 +219,7 @@ async function stage(incident: Incident, prefix: string): Promise<Outcomes> {
   }
   const stopWriting = keepBusy(operator, prefix, incident);
   const begun = await metric(other.url, 'etcd_debugging_mvcc_current_revision');
-  if (incident.fault !== 'restart')
+  if (!endsProcess(incident.fault))
     await retry(async () =>
       assert.ok((await metric(victim.url, 'etcd_debugging_mvcc_compact_revision')) > begun),
     );

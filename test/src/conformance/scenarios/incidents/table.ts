@@ -1,15 +1,18 @@
 // The incidents of the comparison, and what is recorded of each.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { connect } from 'node:http2';
-import { hangDisk, partition } from '../../../../../bench/dist/incidents.js';
+import { join } from 'node:path';
+import { breakLink, hangDisk, losePackets, partition, suspend } from '../../../../../bench/dist/incidents.js';
 import type { RunningServer } from '../../../../../bench/dist/servers.js';
 import { sleep } from '../../../harness/cluster.ts';
-import { retry } from '../scenario.ts';
+import { retry, run } from '../scenario.ts';
 import type { Library } from './clients.ts';
 
 type Repair = () => unknown;
+
+const FULL_DISK_FREE_BYTES = 8 * 1024 * 1024;
 
 /**
  * The outage begins when the member drops its gRPC clients. Go etcd does so up to 7 s after the signal, and exits over a
@@ -39,12 +42,38 @@ async function restart(victim: RunningServer): Promise<Repair> {
   };
 }
 
+async function crash(victim: RunningServer): Promise<Repair> {
+  await victim.kill();
+  return () => victim.restart();
+}
+
+function loseFiles({ dataDir }: RunningServer): Repair {
+  const [files, elsewhere] = [join(dataDir, 'data/member'), join(dataDir, 'data/moved')];
+  renameSync(files, elsewhere);
+  return () => renameSync(elsewhere, files);
+}
+
+async function fillDisk({ dataDir, volume }: RunningServer): Promise<Repair> {
+  assert.ok(volume, 'the member has a volume of its own');
+  const { bavail, bsize } = statfsSync(join(dataDir, 'data'));
+  const filler = join(dataDir, 'data/filler');
+  await run('fallocate', ['-l', String(bavail * bsize - FULL_DISK_FREE_BYTES), filler]);
+  return () => rmSync(filler);
+}
+
 /** Each begins its fault and returns the function that ends it. */
 export const FAULTS = {
   'stalled disk': hangDisk,
   'partition of one': (victim) => partition(victim),
   'partition of all': (_victim, members) => partition(...members),
   restart,
+  'broken link': (victim, members) =>
+    breakLink(victim, members.find((one) => one !== victim) as RunningServer),
+  'packet loss': (_victim, members) => losePackets(members),
+  crash,
+  'frozen process': suspend,
+  'lost files': loseFiles,
+  'full disk': fillDisk,
 } satisfies Record<
   string,
   (victim: RunningServer, members: readonly RunningServer[]) => Repair | Promise<Repair>
@@ -57,9 +86,20 @@ export interface Incident {
 }
 
 /** The shortest just makes a member sick. gRPC redials after about 5.2 s, so chance would decide a restart of 5 s. */
-export const INCIDENTS: readonly Incident[] = (Object.keys(FAULTS) as Incident['fault'][]).flatMap((fault) =>
+export const INCIDENTS: readonly Incident[] = (
+  ['stalled disk', 'partition of one', 'partition of all', 'restart'] as const
+).flatMap((fault) =>
   [2.5, fault === 'restart' ? 6 : 5, 20].map((seconds, at) => ({ fault, seconds, hitsLeader: at === 1 })),
 );
+
+/** Every fault, for long enough that a pair which does not fail over misses most deadlines. */
+export const pairIncidents = ({ hitsLeader }: Pick<Incident, 'hitsLeader'>): Incident[] =>
+  (Object.keys(FAULTS) as Incident['fault'][]).map((fault) => ({ fault, seconds: 12, hitsLeader }));
+
+/** Three members of Quorate or of Go etcd, or two of Quorate with a witness. */
+export type Side = 'quorate' | 'go-etcd' | 'pair';
+
+export const endsProcess = (fault: Incident['fault']): boolean => fault === 'restart' || fault === 'crash';
 
 export const requestGapMs = ({ seconds }: Incident): number => (seconds < 5 ? 100 : 400);
 
@@ -72,6 +112,8 @@ export const titleOf = ({ fault, seconds }: Incident): string => `${fault}, ${se
 export interface Plan {
   readonly incidents: readonly Incident[];
   readonly libraries: readonly Library[];
+  /** The first must do as well as the second. */
+  readonly sides: readonly [subject: Side, reference: Side];
   readonly hasAuth: boolean;
   readonly hasPatroni: boolean;
   /** For a busy machine, where either server may miss a deadline: failed requests are not compared, and leases are long. */
