@@ -7,7 +7,7 @@ export PATH=$PATH:/usr/local/go/bin
 export CGO_ENABLED=0
 # The costliest long tests, which `slow_tests` runs for a release in place of `long_tests` and `cluster_tests`.
 slow_files=(test/src/bundle/{node-flags,rewritten}.long
-  test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor{,-listeners}},storage/{large-v2-store,failing-maintenance}}.long
+  test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{{,pair-}incidents,doctor{,-listeners}},storage/{large-v2-store,failing-maintenance}}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
   packages/ctl/src/etcdutl/repair-backup.long
   test/src/{docs/{,pair-}runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)

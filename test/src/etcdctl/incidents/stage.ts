@@ -7,6 +7,7 @@ import { delimiter, dirname, join } from 'node:path';
 import type { Finding } from '@quorate/admin';
 import { EtcdClient } from '@quorate/client';
 import { eventually, TestCluster, type TestMember } from '../../harness/cluster.ts';
+import type { MockS3 } from '../../harness/mock-s3.ts';
 import { command } from '../../harness/process.ts';
 import { run } from '../../robustness/commands.ts';
 
@@ -41,16 +42,17 @@ export function paste(
 
 export class Stage {
   readonly kind: 'ours' | 'go';
-  /** The witness's directory, which takes the place of m2 in a pair. */
-  readonly witness: string | undefined;
+  /** It takes the place of m2 in a pair. A directory would not do, because a member's slow syncs would reach it too. */
+  readonly witness: MockS3 | undefined;
   readonly cluster: TestCluster;
   shell: (typeof SHELLS)[number] = 'flags';
   /** A space in the path checks the quoting. */
   readonly #certificates = join(tmpdir(), 'the certificates');
 
-  constructor(shape: Shape) {
-    this.kind = shape === 'go' ? 'go' : 'ours';
-    this.witness = shape === 'pair' ? join(tmpdir(), 'witness') : undefined;
+  constructor(kind: 'ours' | 'go', witness?: MockS3) {
+    this.kind = kind;
+    this.witness = witness;
+    Object.assign(process.env, witness?.environment);
     this.cluster = new TestCluster(
       [
         '--strict-reconfig-check=false',
@@ -60,7 +62,7 @@ export class Stage {
       ],
       [
         `--archive-url=file://${join(tmpdir(), 'archive')}`,
-        ...(this.witness ? [`--witness-url=file://${this.witness}`] : []),
+        ...(witness ? [`--witness-url=${witness.url('pair')}`] : []),
       ],
     );
   }
@@ -80,7 +82,6 @@ export class Stage {
     const certs = ['certs', `--dir=${this.#certificates}`, '--member=node=127.0.0.1'];
     await run(process.execPath, [command('etcdutl'), ...certs]);
     while (this.cluster.members.length < 3) await this.cluster.make(this.kind);
-    if (this.witness !== undefined) mkdirSync(this.witness);
     const volume = this.victim.dataDir;
     mkdirSync(volume);
     await run('mount', ['-t', 'tmpfs', '-o', 'size=512m,mode=700', 'none', volume]);

@@ -1,5 +1,5 @@
 // The incidents, each with the one finding that doctor must report for it.
-import { renameSync, rmSync, statfsSync } from 'node:fs';
+import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type EtcdClient, hasReason } from '@quorate/client';
@@ -112,17 +112,20 @@ export const INCIDENTS: readonly Incident[] = [
     async stage(stage) {
       const [, ...lost] = stage.members;
       const { witness } = stage;
-      if (witness !== undefined) renameSync(witness, `${witness}.lost`);
+      if (witness !== undefined) witness.outage = 'refuse';
       await Promise.all(lost.map((member) => member.end('SIGKILL')));
       return {
         repair() {
-          if (witness !== undefined) renameSync(`${witness}.lost`, witness);
+          if (witness !== undefined) witness.outage = undefined;
           return restart(stage, ...lost);
         },
       };
     },
     finding: /^quorum:m2,m3: The cluster has lost quorum.* m2 is down.* m3 is down/,
-    pairFindings: [/^quorum:m3: The cluster has lost quorum.* m3 is down/, /^witness:m1: .*does not exist/],
+    pairFindings: [
+      /^quorum:m3: The cluster has lost quorum.* m3 is down/,
+      /^witness:m1: .*the witness cannot be used/,
+    ],
     summary: { three: /lost quorum\. 1 of 3/, pair: /lost quorum\. 1 of 2/ },
     stopsWrites: true,
     command: RECHECK,
