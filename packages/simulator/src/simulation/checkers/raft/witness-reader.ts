@@ -46,7 +46,9 @@ export class WitnessReader {
 
   /** The member sends a write that names it, and whose condition holds for `before`. */
   taking(before: PlainRecord): void {
-    if (this.hasSeenLaterThan(before) && this.#member()?.witnessStatus()?.isAlone === false)
+    const status = this.#member()?.witnessStatus();
+    // The leader of a pair that has ended only raises the floor.
+    if (this.hasSeenLaterThan(before) && status?.isAlone === false && status.state !== 'not-a-pair')
       this.#report('takes a record that is older than one it has seen');
   }
 }
