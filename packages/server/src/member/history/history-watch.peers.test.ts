@@ -358,6 +358,16 @@ test('a new member serves once it has stored the ID, or once no peer has supplie
   assert.deepEqual((await publish({ hasRun: true })).servedWith, [undefined]);
 });
 
+test('a new member of a Go cluster serves although a peer was removed before it could be asked', async (t) => {
+  const { watch, lifecycle, link, cluster, pass } = setUp(t, { isNamed: false, hasRun: false });
+  const serve = t.mock.fn();
+  lifecycle.isReady = link.isOurs = false;
+  watch.published(serve);
+  cluster.removeMember(3n, true);
+  await pass();
+  assert.equal(serve.mock.callCount(), 1);
+});
+
 test('only a ready leader draws an ID, once, and only if every member has reported in its term that it has none', async (t) => {
   const { poll, tick, pass, history, node, lifecycle, logged } = setUp(t, { isNamed: false });
   const unnamed = (digit: number) => ({ history: { ...historyOf(digit), id: undefined } });

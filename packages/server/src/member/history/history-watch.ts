@@ -284,7 +284,6 @@ export class HistoryWatch {
     for (const id of this.#peers.keys()) {
       if (cluster.member(id) !== undefined) continue;
       this.#peers.delete(id);
-      this.#unnamed?.unasked.delete(id);
       this.#copies.forget(id);
       this.#guard.forget(id);
       digests.received(id, undefined);
@@ -381,10 +380,11 @@ export class HistoryWatch {
   }
 
   #serveIfNamed(): void {
-    const { history, lifecycle } = this.#context;
+    const { history, lifecycle, cluster } = this.#context;
     if (this.#unnamed === undefined || !lifecycle.isRunning) return;
     const { serve, unasked } = this.#unnamed;
-    if (history.current?.id === undefined && (history.isDeriving || unasked.size > 0)) return;
+    const isAsking = cluster.members().some(({ id }) => unasked.has(id));
+    if (history.current?.id === undefined && (history.isDeriving || isAsking)) return;
     this.#unnamed = undefined;
     serve();
   }
