@@ -111,6 +111,18 @@ test('a member stops for a fork that only the leader of a majority can still see
   assert.equal(verdict(member(1n, first), leader, member(3n, first)), undefined);
 });
 
+test("a member stops for a fork that the holder of the pair's record leads", () => {
+  const verdictIf = (isHolder: boolean, leaderId: bigint) => {
+    const witness = { isHolder } as NonNullable<PeerReport['witness']>;
+    const report = member(2n, first, { leaderId, witness });
+    return verdictOf(member(1n, first), 2, new Map([[2n, { report, rejection: 'forked' }]]))?.reason;
+  };
+  assert.deepEqual(
+    [verdictIf(true, 2n), verdictIf(false, 2n), verdictIf(true, 0n)],
+    ['forked', undefined, undefined],
+  );
+});
+
 test('no stray member stops a healthy one', () => {
   for (const stray of [founding, refounded, restoring, undefined]) {
     assert.equal(

@@ -1,6 +1,6 @@
 // What a member knows about its pair and its record, from its log, its files, its peer's reports and its calls to the store.
 import { coverageMark } from '@quorate/base';
-import { compareHistories } from '@quorate/storage';
+import { compareHistories, lineageOf } from '@quorate/storage';
 import type { Fitness } from '../../contracts/fitness.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
 import type { Registration, WitnessProblem, WitnessReport } from '../../contracts/witness.ts';
@@ -117,9 +117,19 @@ export class PairView {
 
   /** Whether a recovery or a restore has replaced the pair, according to the record or to the process at the peer's URL (rule 9). */
   get isRetired(): boolean {
-    if (this.client.seen?.record?.retiredBy !== undefined) return true;
+    const { cluster, history } = this.#context;
+    const record = this.client.seen?.record;
+    if (record?.retiredBy !== undefined) return true;
+    // 0.10 retires a record only by giving its registration another ID.
+    const own = this.registration;
+    if (own !== undefined && record?.registration.index === own.index && record.registration.id !== own.id)
+      return true;
     const other = this.peer === undefined ? undefined : this.#parts.reports.responderAt(this.peer);
-    return other !== undefined && hasTakenOver(other, this.#context.history.current);
+    if (other === undefined || !hasTakenOver(other, history.current)) return false;
+    // A restore from an older backup shares an ancestor with this history. Any other cluster has merely got the peer's address.
+    const lineage = lineageOf(history.current);
+    if (other.history?.ancestors.some((id) => lineage.includes(id)) === true) return true;
+    return other.clusterId === cluster.clusterId && other !== this.#exited;
   }
 
   /** Whether this member cannot store writes. A stalled disk does not count, because the peer notices that by itself. */

@@ -33,8 +33,12 @@ export class PeerWatch {
 
   /** Whether this member makes no progress together with its peer. */
   get isAway(): boolean {
+    return this.#isSick || this.isOutOfStep;
+  }
+
+  /** The same, whatever the peer says of its health. One with a full disk still stores the entries that add no data. */
+  get isOutOfStep(): boolean {
     const { contact, settings } = this.#context;
-    if (this.#isSick) return true;
     const [status, isGone] = [this.#status, contact.isGone(this.#peer)];
     if (status !== undefined) {
       const isStalled = this.#exceeds(this.#stalledTicks, WITNESS_AFTER.followerStalled);

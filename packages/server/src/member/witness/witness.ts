@@ -325,7 +325,7 @@ export class Witness {
         undefined,
       );
     }
-    if (!isShared || watch.isAway || this.#isLeaving || node.obstacle('change') !== undefined)
+    if (!isShared || watch.isOutOfStep || this.#isLeaving || node.obstacle('change') !== undefined)
       return undefined;
     const id = client.randomId();
     const data = encodeRegistration({ id, pair: [node.id, peer] });

@@ -15,6 +15,13 @@ function editRecord({ witness }: Pair, changes: (fields: { registration: object 
   witness.objects().set(name, { bytes, version: json });
 }
 
+/** @returns the function that frees the space again */
+function fillDisk({ disk }: SimNode): () => void {
+  const space = disk.space.bind(disk);
+  disk.space = (path) => ({ ...space(path), freeBytes: 12 * 1024 });
+  return () => Object.assign(disk, { space });
+}
+
 /** An image of a stopped member's volume, which keeps the directory's identity. */
 async function imageOf({ witness }: Pair, node: SimNode) {
   const image = await copyImage(node.image(), node);
@@ -26,13 +33,12 @@ for (const victim of ['first', 'second'] as const) {
   test(`the healthy member serves alone while the disk of the ${victim} member is full`, () =>
     runPair({}, async (pair) => {
       const [full, other] = victim === 'first' ? [pair.first, pair.second] : [pair.second, pair.first];
-      const space = full.disk.space.bind(full.disk);
-      full.disk.space = (path) => ({ ...space(path), freeBytes: 12 * 1024 });
+      const free = fillDisk(full);
       await pair.scenario.until('a full disk', 30_000, () => full.member?.fitness.sickness !== undefined);
       await pair.scenario.until('a holder', 1000, () => pair.statusOf(other)?.isAlone === true);
       await pair.expectWrite(other, 1000);
       assert.equal(full.member?.fitness.sickness?.othersServe, 'likely');
-      full.disk.space = space;
+      free();
       await pair.untilProtected(30_000);
     }));
 }
@@ -40,14 +46,9 @@ for (const victim of ['first', 'second'] as const) {
 test('a holder whose disk fills too gives the record back', () =>
   runPair({}, async (pair) => {
     const { first, second, scenario, witness } = pair;
-    const fill = ({ disk }: SimNode) => {
-      const space = disk.space.bind(disk);
-      disk.space = (path) => ({ ...space(path), freeBytes: 12 * 1024 });
-      return () => Object.assign(disk, { space });
-    };
-    const frees = [fill(second)];
+    const frees = [fillDisk(second)];
     await scenario.until('a holder', 30_000, () => witness.record?.holder === first.memberId);
-    frees.push(fill(first));
+    frees.push(fillDisk(first));
     await scenario.until('a free record', 30_000, () => witness.record?.holder === undefined);
     for (const free of frees) free();
   }));
@@ -184,20 +185,80 @@ test('a record that a member of 0.10 has written without a counter is taken', ()
     pair.start(pair.first);
   }));
 
-test('a holder stops within 6 s of the retirement of its record, and the old pair can register again', () =>
+for (const [writer, mark] of [
+  ['this release', { retiredBy: 'new' }],
+  ['0.10', { counter: undefined }],
+] as const) {
+  test(`a holder stops within 6 s after ${writer} has retired its record, and the old pair can register again`, () =>
+    runPair({}, async (pair) => {
+      const { first, second, scenario } = pair;
+      pair.kill(second);
+      await pair.expectWrite(first);
+      editRecord(pair, ({ registration }) => ({ registration: { ...registration, id: 'new' }, ...mark }));
+      await scenario.until('the end', 6000, () => pair.statusOf(first)?.isAlone === false);
+      await pair.expectWaiting(first, { problem: 'retired' });
+      assert.match(pair.statusOf(first)!.text, /keeps its data, which may be the only copy/);
+      pair.start(second);
+      await pair.untilProtected();
+    }));
+}
+
+test('a retired pair registers again although the disk of its follower is full', () =>
   runPair({}, async (pair) => {
-    const { first, second, scenario } = pair;
-    pair.kill(second);
-    await pair.expectWrite(first);
+    const { first, second, scenario, witness } = pair;
+    const free = fillDisk(second);
+    await scenario.until('a holder', 30_000, () => witness.record?.holder === first.memberId);
     editRecord(pair, ({ registration }) => ({
       registration: { ...registration, id: 'new' },
       retiredBy: 'new',
     }));
-    await scenario.until('the end', 6000, () => pair.statusOf(first)?.isAlone === false);
-    await pair.expectWaiting(first, { problem: 'retired' });
-    assert.match(pair.statusOf(first)!.text, /keeps its data, which may be the only copy/);
-    pair.start(second);
-    await pair.untilProtected();
+    await scenario.until('a new record', 15_000, () => witness.record?.isRetired === false);
+    await pair.expectWrite(first);
+    free();
+  }));
+
+for (const isRestored of [true, false]) {
+  test(`a holder stops for another cluster at its peer's URL only if that was restored from its data (${isRestored})`, () =>
+    runPair({}, async (pair) => {
+      const { first, second, scenario, witness } = pair;
+      const { network } = scenario.world;
+      witness.cutOff.add(second);
+      // Only reports pass.
+      network.delayMs = (_from, _to, type) => (type >= 0 ? Infinity : 0);
+      await pair.expectWrite(first);
+      assert.equal(pair.statusOf(first)?.isAlone, true);
+      const { receiver } = second.member!;
+      const report = receiver.report.bind(receiver);
+      const { history } = report();
+      const ancestors = [isRestored ? history!.id! : '1'.repeat(16)];
+      const other = {
+        kind: 'restored',
+        id: '2'.repeat(16),
+        origin: '2'.repeat(16),
+        ancestors,
+        beganMs: history!.beganMs + 1,
+      } as const;
+      receiver.report = (asker) =>
+        asker ? { ...report(asker), clusterId: 7n, leaderId: 7n, history: other } : report();
+      await scenario.sleep(5000);
+      assert.equal(pair.statusOf(first)?.isAlone, !isRestored);
+      receiver.report = report;
+      network.delayMs = undefined;
+    }));
+}
+
+test('a pair whose log has another entry at the floor waits, and leaves the record as it is', () =>
+  runPair({}, async (pair) => {
+    const { first, second, witness } = pair;
+    for (const node of [first, second]) pair.kill(node);
+    editRecord(pair, () => ({ floor: { index: witness.record!.floor, term: 1, revision: 1 } }));
+    const name = witness.recordName!;
+    const before = witness.objects().get(name);
+    for (const node of [first, second]) pair.start(node);
+    await pair.expectWaiting(first, { problem: 'writes-missing' });
+    assert.equal(witness.objects().get(name), before);
+    witness.objects().delete(name);
+    await pair.untilProtected(20_000);
   }));
 
 for (const readMs of [0, 3000]) {
