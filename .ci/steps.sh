@@ -7,10 +7,10 @@ export PATH=$PATH:/usr/local/go/bin
 export CGO_ENABLED=0
 # The costliest long tests, which `slow_tests` runs for a release in place of `long_tests` and `cluster_tests`.
 slow_files=(test/src/bundle/{node-flags,rewritten}.long
-  test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor{,-listeners}},storage/{large-v2-store,failing-maintenance}}.long
+  test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{{,pair-}incidents,doctor{,-listeners}},storage/{large-v2-store,failing-maintenance}}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
   packages/ctl/src/etcdutl/repair-backup.long
-  test/src/{docs/runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
+  test/src/{docs/{,pair-}runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
 slow_cluster_files=(test/src/cluster/{evidence,histories,restored-survivor,small-heap,piles{,-stored,-waking},large-clusters.timed}.long)
 
 system_packages() {
@@ -104,7 +104,7 @@ previous_release() {
 
 # Other steps run the excepted files, or more of the same.
 long_tests() {
-  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade,/simulation/} "${slow_files[@]/#/--except=}"
+  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade,/simulation/,witness/server-power} "${slow_files[@]/#/--except=}"
 }
 
 # The release runs arm64's Node.js to make its code caches.
@@ -287,6 +287,13 @@ incidents() {
   PATH=$tools/conda/bin:$PATH npm run --silent conformance -- incidents
 }
 
+# The same clients through more incidents, on a pair beside three members.
+pair_incidents() {
+  npm ci --prefix test/peers/node --no-audit --no-fund
+  use_archive_runtime
+  npm run --silent conformance -- pair-incidents
+}
+
 # Slow disks, CPUs, links and DNS, beside Go etcd.
 slowness() {
   use_archive_runtime
@@ -335,6 +342,9 @@ platforms() { node test/package/platforms.test.mjs "$tools/runtimes"; }
 
 # It needs 3 GB of memory.
 full_disk() { TEST_EXHAUSTIVE=1 TEST_ROUNDS=4 TEST_TIMEOUT_SECONDS=1200 npm test -- storage/full-disk; }
+
+# Cuts the power of each witness that the guide lists.
+witness_power() { TEST_TIMEOUT_SECONDS=900 npm test -- witness/server-power; }
 
 harmless_events() { TEST_EXHAUSTIVE=1 npm test -- storage/harmless-events; }
 

@@ -35,6 +35,7 @@ export {
 } from './datadir/record.ts';
 export type { MemberRecord } from './datadir/record-fields.ts';
 export { expectNoRecovery, expectNotSuperseded } from './datadir/refusal.ts';
+export { openReserves } from './datadir/space-reserve.ts';
 export { type StoreFacts, scanFacts } from './datadir/store-facts.ts';
 export { type RunningServer, startServer } from './embed/server.ts';
 export { startAdjustedMember } from './embed/start-member.ts';
@@ -46,8 +47,8 @@ export { listenAll } from './lifecycle/instance/listeners.ts';
 export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';
 export { createShared } from './lifecycle/instance/shared.ts';
 export { archivedMember } from './lifecycle/instance/start-archive.ts';
-export { HealRoute } from './lifecycle/join/heal-route.ts';
 export type { RunningPeer } from './lifecycle/join/observation.ts';
+export { SurveyRoute } from './lifecycle/join/survey-route.ts';
 export type { HealNetwork, Reception, Seeds } from './lifecycle/parts.ts';
 export { checkFirstStart } from './lifecycle/recover/first-start.ts';
 export {
@@ -57,7 +58,6 @@ export {
   unusedCopyName,
 } from './lifecycle/recover/recover.ts';
 export {
-  checkQuorumIsLost,
   expectNoQuorum,
   type FormerPeers,
   NO_FORMER_PEERS,
@@ -109,6 +109,7 @@ export { votersOf } from './peer/snapshot-files/conf-state.ts';
 export { EXPORT_MARKER_SUFFIX, exportDatabase } from './peer/snapshot-files/downgrade-export.ts';
 export { hasUnfinishedInstall } from './peer/snapshot-files/install.ts';
 export { BACKUP_SUFFIX, databaseIndex } from './peer/snapshot-files/prepare.ts';
+export { type RescuedLog, readRescuedLog } from './peer/snapshot-files/rescued-log.ts';
 export { canonicalEntry } from './state/apply/canonical-entry.ts';
 export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts';
 export { leaseKey } from './state/lease/lessor.ts';

@@ -1,6 +1,5 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
 
-import { existsSync } from 'node:fs';
 import { type FatalError, systemClock, systemRandom } from '@quorate/base';
 import { exemptFromWatchdog, nodeDisk } from '@quorate/host';
 import { createMetrics } from '../api/ops/metrics.ts';
@@ -19,10 +18,10 @@ import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
 import { createShared, type Shared } from './instance/shared.ts';
 import { RealHealNetwork } from './join/heal-network.ts';
-import { HealRoute } from './join/heal-route.ts';
 import { deleteJoinRecord } from './join/join-record.ts';
 import { joinRoute } from './join/join-route.ts';
-import type { HealParts } from './parts.ts';
+import { SurveyRoute } from './join/survey-route.ts';
+import type { RouteParts } from './parts.ts';
 import type { Host, Route } from './route.ts';
 import { LifecycleState } from './state.ts';
 import { Supervisor } from './supervisor.ts';
@@ -46,9 +45,18 @@ export async function assembleServer(
   const metrics = createMetrics(tls.expiries, state, tls.reloadFailures);
   metrics.bindSettings(config);
   const isRestored = await exemptFromWatchdog(() => restoreCopiedSnapshot(config, logger));
-  await checkRecipients(config);
-  const route = chooseRoute(config, { logger, tls, metrics, state });
-  const observers = await startRequestObservers(config, metrics.audit, logger);
+  // It starts before the member, which may wait long for its peers, so that a wrong recipient is reported at once.
+  const recipients = config.archive?.recipients ?? [];
+  const encryption = recipients.length === 0 ? undefined : await EncryptionThread.start(recipients);
+  let route: Route<RunningInstance>;
+  let observers: Awaited<ReturnType<typeof startRequestObservers>>;
+  try {
+    route = chooseRoute(config, { logger, tls, metrics, state });
+    observers = await startRequestObservers(config, metrics.audit, logger);
+  } catch (error) {
+    await encryption?.close();
+    throw error;
+  }
   const profiling = config.enablePprof
     ? await (await import('./instance/profiling.ts')).startProfiling(logger)
     : undefined;
@@ -61,20 +69,15 @@ export async function assembleServer(
       state,
       requestObserver: observers.observer,
       profilePages: profiling?.pages,
+      encrypt: encryption?.encrypt,
     }),
     { isRestored },
   );
   const close = (): Promise<void> => {
     profiling?.close();
-    return observers.close();
+    return observers.close().finally(() => encryption?.close());
   };
   return { supervisor: new Supervisor({ host, route, state, onFatal }), close };
-}
-
-/** An empty member may wait long for its peers before it opens the archive. @throws FatalError (rejects) */
-async function checkRecipients({ archive, dataDir }: ServerConfig): Promise<void> {
-  if (archive === undefined || archive.recipients.length === 0 || existsSync(dataDir)) return;
-  await (await EncryptionThread.start(archive.recipients)).close();
 }
 
 function createHost(
@@ -109,7 +112,7 @@ function chooseRoute(
 ): Route<RunningInstance> {
   const { selfHeal, join, archive } = config;
   const { logger, state } = shared;
-  const parts: HealParts = {
+  const parts: RouteParts = {
     mayReplace: selfHeal !== undefined,
     isAssigned: selfHeal === undefined && isAssigned(config),
     name: config.name,
@@ -129,7 +132,7 @@ function chooseRoute(
   };
   return (
     (join && joinRoute({ config, settings: join, logger, state })) ??
-    new HealRoute(parts, selfHeal?.whenRemoved ?? 'fail')
+    new SurveyRoute(parts, selfHeal?.whenRemoved ?? 'fail')
   );
 }
 

@@ -9,6 +9,15 @@ const inPair = (profile: Profile): Pick<Mutation, 'profile' | 'provoke'> => ({
   provoke: { seeds: 100, settings: { profile, witness: true } },
 });
 
+/** Other faults would end a holder's turn before it reads the record again. */
+const IN_CALM_PAIR: Pick<Mutation, 'profile' | 'provoke'> = {
+  profile: 'elections',
+  provoke: {
+    seeds: 200,
+    settings: { profile: 'elections', witness: true, faultMeanMs: 60_000, moments: [] },
+  },
+};
+
 export const WITNESS_MUTATIONS: readonly Mutation[] = [
   {
     name: 'witness: the record is written before the peer has acknowledged its registration',
@@ -50,6 +59,34 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
     name: 'witness: the holder frees the record before its peer has caught up',
     file: WITNESS,
     find: '(hasAll || this.#followsPeer)',
+    replace: 'true',
+    ...inPair('replication'),
+  },
+  {
+    name: 'witness: a member takes a record that is older than one it has seen',
+    file: 'server/dist/member/witness/pair-view.js',
+    find: '(floor.index - newest.floor || counter - newest.counter) < 0',
+    replace: 'false',
+    ...IN_CALM_PAIR,
+  },
+  {
+    name: 'witness: a holder goes on after it has read that its record is retired',
+    file: WITNESS,
+    find: '!isTakenAway && !isRetired',
+    replace: '!isTakenAway',
+    ...IN_CALM_PAIR,
+  },
+  {
+    name: 'witness: two members serve although neither log reaches the floor',
+    file: 'server/dist/member/witness/floor-guard.js',
+    find: 'this.#hasReached = floor === undefined || this.#holds(floor);',
+    replace: 'this.#hasReached = true;',
+    ...inPair('elections'),
+  },
+  {
+    name: 'witness: a member that has only read the record calls the pair protected',
+    file: 'server/dist/member/witness/pair-view.js',
+    find: 'obstacle !== undefined || client.hasWritten',
     replace: 'true',
     ...inPair('replication'),
   },

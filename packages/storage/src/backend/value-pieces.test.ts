@@ -1,13 +1,15 @@
 // Large revisions in real stores, with pages of both common sizes.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock as clock, seededRandom } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { planStoreFile, rewriteStore, StoreView } from '../interchange/index.ts';
+import { bucketRuns } from '../pages/bucket-runs.ts';
 import { longPage } from '../pages/format.ts';
 import { StoreRemains, salvageStore, scanStoreFile } from '../pages/index.ts';
+import { readNewestMeta } from '../pages/packer.ts';
 import { pageCensus } from '../testing/page-census.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
@@ -248,6 +250,23 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
           onMismatch: (text) => reports.push(text),
         });
         assert.deepEqual([visited, reports.length], [intact, 1]);
+
+        const file = openSync(path, 'r');
+        for (const withValues of [false, true]) {
+          const left: string[] = [];
+          const options = {
+            bucket: 'key',
+            format: 3,
+            withValues,
+            onMismatch: (text: string) => left.push(text),
+          } as const;
+          const runs = Array.from(bucketRuns(file, readNewestMeta(file), options), ({ bytes, sizes }) => [
+            mainOf(bytes.subarray(0, sizes[0])),
+            sizes[1],
+          ]);
+          assert.deepEqual([runs, left.length], [intact.map((main) => [main, lengths[main - 2]]), 1]);
+        }
+        closeSync(file);
 
         const remains = new StoreRemains(path);
         const salvage = salvageStore(remains, remains.commits[0]);

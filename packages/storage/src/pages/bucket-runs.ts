@@ -44,6 +44,8 @@ export interface BucketRunOptions {
   readonly format: StoreFormat;
   /** Without values, overflow pages are not read and checksums are not verified. */
   readonly withValues: boolean;
+  /** If this is set, every record is verified by itself, and one that fails is reported and left out. */
+  readonly onMismatch?: ((damage: string) => void) | undefined;
 }
 
 /** The records of a bucket in a pinned state. A run is valid until the next one is requested. @throws PageError */
@@ -94,7 +96,8 @@ export function* bucketRuns(
 class RunBuilder {
   readonly page: Buffer;
   readonly joiner = new PieceJoiner((text) => {
-    throw new PageError(text);
+    if (this.#options.onMismatch === undefined) throw new PageError(text);
+    this.#options.onMismatch(text);
   });
   /** The stored size of the gathered nodes, which is an upper bound on the size of the run and of its checksum chain. */
   bytes = 0;
@@ -138,7 +141,7 @@ class RunBuilder {
   addNodes(from: number, nodes: number): number {
     const memory = this.#memory;
     const trailerBytes = this.#trailerBytes;
-    const { bucket, withValues } = this.#options;
+    const { bucket, withValues, onMismatch } = this.#options;
     const pageBytes = this.page.length;
     const maxBytes = this.bytes + pageBytes;
     for (let index = from; index < nodes; index++) {
@@ -156,7 +159,10 @@ class RunBuilder {
       if (!fits || keyBytes === 0 || valueBytes < 0 || (flags !== 0 && flags !== longValue))
         throw new PageError(`node ${index} of page ${readCount(memory, 0)} is invalid`);
       const isPiece = bucket === 'key' && isPieceKey(keyBytes);
-      if (withValues && (isPiece || flags === longValue)) return index;
+      // To leave out a damaged revision, every pass must read all its pieces.
+      if (isPiece && (withValues || onMismatch !== undefined)) return index;
+      if (onMismatch !== undefined && trailerBytes > 0 && !this.#isIntact(node, onMismatch)) continue;
+      if (flags === longValue && withValues) return index;
       if (isPiece) {
         if (pieceNumber(memory, key + keyBytes) > 0) continue;
         // A damaged length must not get as far as the layout of a file.
@@ -198,8 +204,14 @@ class RunBuilder {
     const node = nodeOf(page, index);
     const keyBytes = readUint16(page, node + 6);
     const storedBytes = readUint32(page, node);
+    const { bucket, withValues, onMismatch } = this.#options;
+    const isPiece = bucket === 'key' && isPieceKey(keyBytes);
     let bytes = page;
     let key = node + nodeHeadBytes;
+    if (isPiece && onMismatch !== undefined && !this.#isIntact(node, onMismatch)) {
+      joiner.skip(page, key, key + keyBytes);
+      return undefined;
+    }
     if (readUint16(page, node + 4) === longValue) {
       // The value is read with its page header, and the key is then put in front of the value.
       bytes = this.#long.take(keyBytes + headBytes + storedBytes);
@@ -210,20 +222,33 @@ class RunBuilder {
     const value = key + keyBytes;
     const end = value + storedBytes - this.#trailerBytes;
     if (this.#trailerBytes > 0) this.#verify(bytes, key, value, value + storedBytes);
-    if (this.#options.bucket !== 'key' || !isPieceKey(keyBytes)) {
+    if (!isPiece) {
       joiner.end();
       return this.#runOf(bytes.subarray(key, end), keyBytes);
     }
     if (!joiner.add(bytes, key, value, bytes, value, end, this.#afterKey)) return undefined;
     const record = this.#joined.subarray(tombstoneKeyBytes - joiner.key.length);
     record.set(joiner.key);
-    return this.#runOf(record, joiner.key.length);
+    const run = this.#runOf(record, joiner.key.length);
+    return withValues ? run : { ...run, bytes: joiner.key };
   }
 
   #runOf(record: Buffer, keyBytes: number): EntryRun {
     this.#sizes[0] = keyBytes;
     this.#sizes[1] = record.length - keyBytes;
     return { count: 1, sizes: this.#sizes, bytes: record };
+  }
+
+  #isIntact(node: number, onMismatch: (damage: string) => void): boolean {
+    const { page } = this;
+    const [key, storedBytes] = [node + nodeHeadBytes, readUint32(page, node)];
+    const value = key + readUint16(page, node + 6);
+    const long = readUint16(page, node + 4) === longValue && Buffer.allocUnsafe(headBytes + storedBytes);
+    if (long) this.#pages.readLong(readCount(page, value), long);
+    const [bytes, start] = long ? [long, headBytes] : [page, value];
+    if (hasValidChecksum(crc32c(page, 0, key, value), bytes, start, start + storedBytes)) return true;
+    onMismatch(mismatchText(this.#options.bucket, page.subarray(key, value)));
+    return false;
   }
 
   /** Verifies the records of a broken chain one by one, to name the damaged one. */

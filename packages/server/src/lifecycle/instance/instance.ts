@@ -178,10 +178,11 @@ export class RunningInstance implements Instance {
     const { config, logger, platform, callers, state } = this.#parts;
     const network = this.#network;
     // An empty member that joins gets all its data from the leader, and the start is idle anyway, so prepare to receive a store.
-    if (config.initialClusterState === 'existing' && platform.disk.stat(this.#paths.walDir) === undefined)
-      network.expectStore();
+    const { identity } = config.origin ?? {};
+    const joins = identity ? identity.founding === undefined : config.initialClusterState === 'existing';
+    if (joins && platform.disk.stat(this.#paths.walDir) === undefined) network.expectStore();
     if (config.archive !== undefined)
-      this.#archive = await prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
+      this.#archive = prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
     await this.#ports.open(
       (request, response) => {
         if (request.url?.startsWith('/raft/stream/') && callers.size < MAX_CALLERS)

@@ -47,6 +47,8 @@ interface Response {
 interface Peer {
   /** Undefined if the last request failed, or another cluster responded. */
   response: Response | undefined;
+  /** The last report from its peer URL, also of another cluster, unless that process is a copy. Silence does not clear it. */
+  lastReport?: PeerReport;
   /** Its Raft messages are dropped, also on a stream that was admitted earlier. */
   isForeign: boolean;
   /** The last request that was sent under this member ID was rejected because of its history. */
@@ -85,6 +87,8 @@ export class HistoryWatch {
   readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
   readonly #warnings = new Map<string, Throttle>();
+  /** Set while a new member waits for the history ID before it serves. */
+  #unnamed: { readonly serve: () => void; readonly unasked: Set<bigint> } | undefined;
 
   constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
     const { clock, backend, history } = context;
@@ -99,7 +103,10 @@ export class HistoryWatch {
     );
     this.committed = new CommittedLog(log, loop);
     this.#guard = new VoteGuard(context);
-    context.node.setEligibility({ mayElect: (last) => this.#copies.isSettled && this.#guard.mayElect(last) });
+    context.node.setEligibility({
+      mayElect: (last) =>
+        this.#copies.isSettled && context.witness()?.mayElect(last) !== false && this.#guard.mayElect(last),
+    });
     const { localId } = context.cluster;
     this.#hasDataAtStake = this.#startedBefore.includes(localId);
     const peers = this.#hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
@@ -158,6 +165,10 @@ export class HistoryWatch {
   /** A peer's response to the last poll, if it gave one. */
   reportOf(id: bigint): PeerReport | undefined {
     return this.#peers.get(id)?.response?.report;
+  }
+
+  responderAt(id: bigint): PeerReport | undefined {
+    return this.#peers.get(id)?.lastReport;
   }
 
   isForeign(id: bigint): boolean {
@@ -246,10 +257,17 @@ export class HistoryWatch {
   /**
    * From now on, this member's data says that it has run. Without the history ID, it could not recognize a recovery of its
    * cluster, so it asks for the ID as soon as the apply loop has returned.
+   * @param serve is called at once, or for a new member when it has stored the ID or no peer has supplied one
    */
-  published(): void {
-    const { history, clock } = this.#context;
-    if (history.current?.id !== undefined) return;
+  published(serve: () => void): void {
+    const { history, clock, cluster } = this.#context;
+    const isNamed = history.current?.id !== undefined;
+    if (isNamed || this.#hasDataAtStake) serve();
+    else {
+      const others = cluster.members().flatMap(({ id }) => (id === cluster.localId ? [] : [id]));
+      this.#unnamed = { serve, unasked: new Set(others) };
+    }
+    if (isNamed) return;
     this.leaderKnown();
     clock.defer(() => this.tick(clock.nowMs()));
   }
@@ -283,8 +301,10 @@ export class HistoryWatch {
         this.#copies.forget(id);
         this.#guard.forget(id);
         this.#held.release(id);
+        this.#unnamed?.unasked.delete(id);
       } else this.#ask(id, peer, nowMs);
     }
+    this.#serveIfNamed();
     this.#held.tick(nowMs);
     this.#guard.tick();
     this.#adoptIfUnnamed();
@@ -338,6 +358,7 @@ export class HistoryWatch {
       const isCopy = report?.memberId === id && isRecoveredCopy(history.current, report.history, askedUrls);
       if (isCopy) this.#foundCopy(peer, own, report, askedUrls);
       else this.#copies.forget(id);
+      if (report !== undefined && !isCopy) peer.lastReport = report;
       if (isCopy || report?.clusterId !== cluster.clusterId) peer.response = undefined;
       else this.#guarded(() => this.#responded(id, peer, own, report));
       const isOurs =
@@ -353,7 +374,19 @@ export class HistoryWatch {
       if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
       if (report !== undefined && !isCopy) peer.instance = peer.responder = report.instance;
       this.#held.release(id);
+      this.#unnamed?.unasked.delete(id);
+      this.#serveIfNamed();
     });
+  }
+
+  #serveIfNamed(): void {
+    const { history, lifecycle, cluster } = this.#context;
+    if (this.#unnamed === undefined || !lifecycle.isRunning) return;
+    const { serve, unasked } = this.#unnamed;
+    const isAsking = cluster.members().some(({ id }) => unasked.has(id));
+    if (history.current?.id === undefined && (history.isDeriving || isAsking)) return;
+    this.#unnamed = undefined;
+    serve();
   }
 
   #foundCopy(peer: Peer, own: PeerReport, report: PeerReport, urls: readonly string[]): void {
@@ -428,7 +461,11 @@ export class HistoryWatch {
     const { lifecycle, history: ownHistory } = this.#context;
     if (own.history?.id !== undefined || own.isDeriving || history?.id === undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
-    if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history).catch(this.#fail);
+    if (!lifecycle.isReady && own.hasRunBefore) return;
+    ownHistory
+      .learn(history)
+      .then(() => this.#serveIfNamed())
+      .catch(this.#fail);
   }
 
   /**
@@ -507,7 +544,7 @@ const REASONS: Readonly<Record<Rejection | 'copy', string>> = {
   predecessor: `it has data from before the cluster was restored or recovered; unless it rejoins by itself, or this cluster was copied from it, restore or replace it. ${READ_FIRST}`,
   successor: 'it was restored or recovered without this member',
   unrelated: `it has another history; replace it, or, if no majority shares one history, restore all members from one file. ${READ_FIRST}`,
-  forked: 'it has committed other entries; a majority of the disks was rolled back',
+  forked: `it has committed other entries; the disks of a quorum were rolled back. ${READ_FIRST}`,
   'data-lost': 'it was wiped or restored after it had started; replace it',
   stranger: `it has data from before the cluster was restored or founded again; replace it. ${READ_FIRST}`,
   duplicate: 'another process responds at its peer URL',

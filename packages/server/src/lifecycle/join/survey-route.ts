@@ -5,7 +5,7 @@ import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts
 import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { asUnusable, expectWalDirectory, lacksStore, setAsideDirectories } from '../local-data.ts';
-import type { HealParts } from '../parts.ts';
+import type { RouteParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
 import { withQuorum } from './decide.ts';
@@ -16,12 +16,12 @@ import { homeUrls, judgeDirectory, recordHome } from './home.ts';
 import { forgetPeers, isJoining } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
 
-export class HealRoute implements Route {
-  readonly #parts: HealParts;
+export class SurveyRoute implements Route {
+  readonly #parts: RouteParts;
   readonly #whenRemoved: 'wait' | 'fail';
   #homeWrites = Promise.resolve();
 
-  constructor(parts: HealParts, whenRemoved: 'wait' | 'fail') {
+  constructor(parts: RouteParts, whenRemoved: 'wait' | 'fail') {
     this.#parts = parts;
     this.#whenRemoved = whenRemoved;
   }
@@ -43,8 +43,6 @@ export class HealRoute implements Route {
     await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
     const { mayReplace, isAssigned } = parts;
-    // Without --self-heal the flag keeps its value, which tells `askForCopies` whether a start without files would found a cluster.
-    const founds = mayReplace ? origin.identity?.founding !== undefined : parts.mayFound;
     const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {
@@ -57,10 +55,7 @@ export class HealRoute implements Route {
       isFollowing = true;
     };
     return {
-      settings: {
-        origin: { ...origin, isAssigned, onOpened },
-        initialClusterState: founds ? 'new' : 'existing',
-      },
+      settings: { origin: { ...origin, isAssigned, onOpened } },
       reportsEarlyFailure: !mayReplace,
       complete: async (learner) => {
         watch.end();
