@@ -132,3 +132,13 @@ test('no commit of a compaction frees many more pages than lmdb can load at once
   assert.ok(Math.max(...freed) < 1.1 * maxRemovedBytesPerCommit, `${freed}`);
   assert.ok(backend.size().bytesInUse < 2 * valueBytes);
 });
+
+test("a key's large latest value does not make a compaction of its small ones commit often", async (t) => {
+  const { backend, store, put } = await openStore(t);
+  for (let n = 0; n < 3000; n++) put('key', 100);
+  put('key', 2 ** 20);
+  await backend.forceCommit();
+  const before = backend.counters.commits;
+  await store.compact(store.revision);
+  assert.ok(backend.counters.commits - before < 20, `${backend.counters.commits - before} commits`);
+});

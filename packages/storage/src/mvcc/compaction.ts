@@ -61,6 +61,8 @@ export class Compaction {
    * frees.
    */
   private bytesInUse = 0;
+  /** What is left of the store's size after the commits that this compaction has forced. */
+  private freeableBytes = 0;
   private hasRemoved = false;
   private dropped = new DroppedRevisions();
   private droppedAt = 0;
@@ -211,15 +213,18 @@ export class Compaction {
     this.dropped = new DroppedRevisions();
     this.droppedAt = 0;
     const { mains } = this.dropped;
-    if (obsolete.takenBytes >= maxRemovedBytesPerCommit) {
+    const { backend, batchLimit } = this.options;
+    // The estimate is far too high if a key's earlier values were smaller, but a compaction cannot free more than the store holds.
+    if (!this.hasRemoved) this.freeableBytes = backend.size().bytesInUse + backend.pendingBytes;
+    const isCommitDue = (): boolean =>
+      Math.min(obsolete.takenBytes, this.freeableBytes) >= maxRemovedBytesPerCommit;
+    if (isCommitDue()) {
       obsolete.takenBytes = 0;
+      this.freeableBytes -= maxRemovedBytesPerCommit;
       // The backend reports a failed commit itself.
-      this.options.backend.forceCommit().catch(() => {});
+      backend.forceCommit().catch(() => {});
     }
-    const hasMore = (): boolean =>
-      !obsolete.isDone &&
-      mains.length < this.options.batchLimit &&
-      obsolete.takenBytes < maxRemovedBytesPerCommit;
+    const hasMore = (): boolean => !obsolete.isDone && mains.length < batchLimit && !isCommitDue();
     yield* this.repeat('indexSlice', hasMore, () => obsolete.step(this.dropped));
     if (obsolete.isDone) this.obsolete = undefined;
     return mains.length > 0 && this.fetchDropped();
