@@ -371,7 +371,10 @@ export class LmdbEnvironment {
     for (const name of bucketNames) pages += pagesOf(this.databases[name].db.stat());
     const bytes = (last.lastPageNumber + 1) * last.pageSize;
     const bytesInUse = Math.min(bytes, pages * last.pageSize);
-    return { bytes, bytesInUse, quotaBytes: bytesInUse };
+    // A store that has no room for its conversion still pads its large values, and must still fit the quota that it fitted in 0.10.
+    const { entryCount, overflowPages } = this.databases.key.db.stat();
+    const paddingPages = this.format < 3 ? Math.min(entryCount, Math.floor(overflowPages / 3)) : 0;
+    return { bytes, bytesInUse, quotaBytes: bytesInUse - paddingPages * last.pageSize };
   }
 
   /**

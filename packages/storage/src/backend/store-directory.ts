@@ -13,9 +13,9 @@ export function storeFilePath(directory: string): string {
   return join(directory, dataFileName);
 }
 
-/** Where a defragmentation builds its copy, which must be on the store's file system. */
-export function copyDirectory(directory: string): string {
-  return storePlacement(directory) === 'directory' ? directory + COPY_SUFFIX : join(directory, COPY_SUFFIX);
+/** Where a copy of the store is built, which must be on the store's file system. */
+export function copyDirectory(directory: string, suffix = COPY_SUFFIX): string {
+  return storePlacement(directory) === 'directory' ? directory + suffix : join(directory, suffix);
 }
 
 /**

@@ -1,6 +1,17 @@
 // Large revisions in real stores, with pages of both common sizes.
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock as clock, seededRandom } from '@quorate/base';
@@ -195,6 +206,33 @@ for (const format of [1, 2] as const) {
     assert.deepEqual(await read(), before);
   });
 }
+
+test('a store that is linked to another file system is converted there', async (t) => {
+  const elsewhere = '/dev/shm';
+  const directory = await createStore(t, 4096, 2);
+  if (!existsSync(elsewhere) || statSync(elsewhere).dev === statSync(directory).dev)
+    return t.skip('there is no second file system');
+  const target = mkdtempSync(join(elsewhere, 'quorate-test-'));
+  t.after(() => rmSync(target, { recursive: true }));
+  cpSync(directory, target, { recursive: true });
+  rmSync(directory, { recursive: true });
+  symlinkSync(target, directory);
+  await rewriteStore(directory, await scanStoreFile(storeFilePath(directory), () => {}));
+  assert.equal((await scanStoreFile(storeFilePath(target), () => {})).format, 3);
+});
+
+test("only an unconverted store's padding is left out of the quota", async (t) => {
+  for (const format of [2, 3] as const) {
+    const environment = new LmdbEnvironment(await createStore(t, 4096, format), MAP_BYTES);
+    environment.write(0, () => {
+      for (let main = 2; main < 32; main++)
+        environment.append('key', encodeRevisionKey(main, 0, false), drawValue(main, 4200));
+    });
+    const { bytesInUse, quotaBytes } = environment.size();
+    await environment.close();
+    assert.equal(bytesInUse - quotaBytes, format === 2 ? 20 * 4096 : 0);
+  }
+});
 
 const LAYOUT = { format: 3, pageBytes: 4096 } as const;
 /** Two pieces in leaves, and two in pages. */

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { nodeDisk, renameDurably, rmSync } from '@quorate/host';
 import { readUint64 } from '../backend/revision-key.ts';
-import { checkRoomForCopy, storeFilePath } from '../backend/store-directory.ts';
+import { checkRoomForCopy, copyDirectory, storeFilePath } from '../backend/store-directory.ts';
 import type { BucketName } from '../backend/types.ts';
 import { type ScanOptions, type StoreScan, scanStoreFile } from '../pages/scan.ts';
 import { StoreBuilder } from './store-builder.ts';
@@ -42,7 +42,7 @@ export async function copyStoreFile(
  * @throws Error (rejects): no room on the disk, damage
  */
 export async function rewriteStore(directory: string, scan: StoreScan): Promise<void> {
-  const building = `${directory}.building`;
+  const building = copyDirectory(directory, '.building');
   rmSync(building, { recursive: true, force: true });
   checkRoomForCopy('rewrite the store', directory, scan.bytesInUse);
   try {
