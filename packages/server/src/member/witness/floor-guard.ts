@@ -28,13 +28,12 @@ export class FloorGuard {
     this.#client = client;
   }
 
-  /** @param isCopy whether the data directory is a copy, which its original has left behind */
-  review(isCopy: boolean): void {
+  review(): void {
     const { node, history, clock, settings } = this.#context;
     const { seen } = this.#client;
     this.#readByMs ??= clock.nowMs() + settings.electionTimeoutMs;
     if (this.#hasReached || seen === undefined) return;
-    const floor = seen.record?.history === history.current?.id && !isCopy ? seen.record?.floor : undefined;
+    const floor = seen.record?.history === history.current?.id ? seen.record?.floor : undefined;
     this.#hasReached = floor === undefined || this.#holds(floor);
     this.unreached = this.#hasReached ? undefined : floor;
     if (this.unreached === undefined || !node.isLeader) return;

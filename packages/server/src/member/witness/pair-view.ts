@@ -93,7 +93,7 @@ export class PairView {
   noteRecord(): void {
     const { facts, current } = this;
     const record = this.client.seen?.record;
-    if (this.peer !== undefined) this.floor.review(facts.isCopy);
+    if (this.peer !== undefined) this.floor.review();
     if (record === undefined || record.history !== this.#context.history.current?.id || this.isOutdated)
       return;
     const { registration, holder, floor, counter = 0 } = record;

@@ -18,6 +18,8 @@ interface Details {
   readonly peer: bigint;
   readonly recordName: string;
   readonly absentName: string;
+  /** According to the record as last seen, even if that is not current. */
+  readonly holder: bigint | undefined;
   readonly floor: Floor | undefined;
   readonly isUrlVerified: boolean;
   /** Why the last call to the store failed. */
@@ -38,10 +40,17 @@ function whyUnregistered({ peer, hasRead, peerReport }: Details): string {
 }
 
 const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> = {
-  retired: () =>
-    `a recovery or a restore has replaced this pair. This member keeps its data, which may be the only copy of newer writes. To keep them, stop the other cluster and this member, and run "etcdutl recover ${bumpFlag()}" on this member's data. To rejoin without them, stop this member, move its data directory aside, and start it with --self-heal or --join`,
+  retired: ({ peer, holder }) => {
+    const owner = holder === peer ? `member ${hex64(peer)}` : 'this member';
+    return (
+      `a recovery or a restore has replaced this pair, and ${owner} may have the only copy of newer writes. ` +
+      `To keep them, stop both clusters, move the new one's data directories aside with the writes that it has accepted, and run "etcdutl recover ${bumpFlag()}" on the data of ${owner}. ` +
+      'To rejoin without them, stop this member, move its data directory aside, and start it with --join and a client URL of the new cluster. ' +
+      'If the new cluster is only a test copy, run both old members together instead'
+    );
+  },
   'writes-missing': ({ floor }) =>
-    `the witness's record shows that the pair had reached revision ${floor?.revision} (index ${floor?.index}), but neither member has those writes, so a disk went back in time. Start a member on the newer disk. If that is gone, stop both, and run "etcdutl recover" on the one with the longer log, which gives the writes up`,
+    `the witness's record shows that the pair had reached revision ${floor?.revision} (index ${floor?.index}), but neither member has those writes, so a disk went back in time. Start a member on the newer disk. If that is gone, stop both, and run "etcdutl recover" with a --data-dir for each, which gives the writes up. If this pair is a test copy, give it a --witness-url of its own`,
   outdated: () =>
     "the witness has returned an earlier version of its record, so it has lost a write or was reverted. The pair registers again once both members run; check that the witness's server syncs its writes",
   unreachable: ({ error }) => `the witness cannot be used: ${error}`,
@@ -89,6 +98,7 @@ export function statusOf(
     error,
     hasRead: seen !== undefined,
     peerReport,
+    holder: seen?.record?.holder?.id,
     floor: seen?.record?.floor,
     isUrlVerified: view.facts.isUrlVerified,
   };

@@ -197,7 +197,7 @@ for (const [writer, mark] of [
       editRecord(pair, ({ registration }) => ({ registration: { ...registration, id: 'new' }, ...mark }));
       await scenario.until('the end', 6000, () => pair.statusOf(first)?.isAlone === false);
       await pair.expectWaiting(first, { problem: 'retired' });
-      assert.match(pair.statusOf(first)!.text, /keeps its data, which may be the only copy/);
+      assert.match(pair.statusOf(first)!.text, /this member may have the only copy/);
       pair.start(second);
       await pair.untilProtected();
     }));
@@ -259,6 +259,37 @@ test('a pair whose log has another entry at the floor waits, and leaves the reco
     assert.equal(witness.objects().get(name), before);
     witness.objects().delete(name);
     await pair.untilProtected(20_000);
+  }));
+
+test('copies of both data directories wait too if the record shows later writes', () =>
+  runPair({}, async (pair) => {
+    const { first, second, witness } = pair;
+    for (const node of [first, second]) pair.kill(node);
+    editRecord(pair, () => ({ floor: { index: 1000, term: 2, revision: 900 } }));
+    for (const node of [first, second]) {
+      node.mount(await copyImage(node.image(), node));
+      pair.start(node);
+    }
+    await pair.expectWaiting(first, { problem: 'writes-missing' });
+    witness.objects().delete(witness.recordName!);
+    await pair.untilProtected(20_000);
+  }));
+
+test('the peer of a retired holder names that member as the one to recover', () =>
+  runPair({}, async (pair) => {
+    const { first, second } = pair;
+    const mend = pair.cutLink();
+    await pair.expectWrite(first);
+    editRecord(pair, ({ registration }) => ({
+      registration: { ...registration, id: 'new' },
+      retiredBy: 'new',
+    }));
+    await pair.expectWaiting(second, { problem: 'retired' });
+    assert.match(
+      pair.statusOf(second)!.text,
+      new RegExp(`on the data of member ${first.memberId.toString(16)}`),
+    );
+    mend();
   }));
 
 for (const readMs of [0, 3000]) {
