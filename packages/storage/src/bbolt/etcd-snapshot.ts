@@ -37,6 +37,9 @@ export interface EtcdSnapshotPlan {
   chunks(): Generator<Uint8Array, void, void>;
 }
 
+/** The extra bucket for the end of a member's log, which only a rescue has. */
+export const logBucketName = 'quorate_log';
+
 /** A bucket that etcd does not have. Its name sorts after those of the buckets before it, and its records are in order. */
 export interface ExtraBucket {
   readonly name: string;

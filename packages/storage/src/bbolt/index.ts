@@ -10,6 +10,7 @@ export {
   type EtcdSnapshotStatus,
   type ExtraBucket,
   etcdSnapshotStatus,
+  logBucketName,
   readEtcdSnapshot,
   SNAPSHOT_HASH_BYTES,
   writeEtcdSnapshot,

@@ -7,6 +7,7 @@ import { type Entry, EntryType } from '@quorate/raft';
 import {
   type EtcdSnapshot,
   type ExtraBucket,
+  logBucketName,
   readPosition,
   StoreFormatError,
   type StorePosition,
@@ -18,7 +19,6 @@ import { hasV2Keys, type V2Capture } from './pin-with-v2.ts';
 import { encodeV2 } from './provider.ts';
 import type { StoreSource } from './store-source.ts';
 
-const BUCKET = 'quorate_log';
 const FORMAT = 1;
 const INDEX_DIGITS = 16;
 
@@ -91,7 +91,7 @@ function logBucket(manifest: Manifest, entries: readonly Entry[]): ExtraBucket {
     new Uint8Array(data),
   ]);
   return {
-    name: BUCKET,
+    name: logBucketName,
     records: [...records, [Buffer.from('manifest'), Buffer.from(JSON.stringify(manifest))]],
   };
 }
@@ -101,7 +101,7 @@ function logBucket(manifest: Manifest, entries: readonly Entry[]): ExtraBucket {
  * @throws BboltError, StoreFormatError
  */
 export function readRescuedLog(snapshot: EtcdSnapshot): RescuedLog | undefined {
-  const bucket = snapshot.file.bucket(BUCKET);
+  const bucket = snapshot.file.bucket(logBucketName);
   if (bucket === undefined) return undefined;
   const manifest = JSON.parse(bucket.get(Buffer.from('manifest'))?.toString() ?? '{}') as Manifest;
   if (manifest.format !== FORMAT) {
