@@ -1,5 +1,8 @@
 // Observes a pair with a witness from outside: through its members' peer ports, and in its bucket.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { eventually } from '@quorate/base/testing';
 import type { TestMember } from './member.ts';
 
@@ -19,9 +22,12 @@ export interface WitnessRecord {
 
 /** The witness's part of a plaintext member's peer report. */
 export async function witnessReportOf({ peerURL }: Peer): Promise<WitnessReport | undefined> {
-  const response = await fetch(`${peerURL}/members/history`, { signal: AbortSignal.timeout(5000) });
-  assert.equal(response.status, 200);
-  return ((await response.json()) as { witness?: WitnessReport }).witness;
+  // Outside loopback, the headers of `fetch` are those of a browser, which a peer port refuses.
+  const request = get(`${peerURL}/members/history`, { signal: AbortSignal.timeout(5000), agent: false });
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  const body = await text(response);
+  assert.equal(response.statusCode, 200);
+  return (JSON.parse(body) as { witness?: WitnessReport }).witness;
 }
 
 /** Waits until each member reports that it could go on alone, and that it does not hold the record. */
