@@ -85,8 +85,8 @@ aborted if a read is stale, or a put is lost or applied twice. A frozen process 
 surviving member starts 50 puts a second, and keeps five leases of 5 s alive. A member that is cut off reaches neither its peers nor the bucket. If only the link
 between the two fails, the leader goes on, and the follower's clients must move to it. The rolling restart stops each member twice with SIGTERM, as soon as \`/readyz\` succeeds on the previous one.
 Its clients have all endpoints and a 5 s deadline; Go's send 100 requests a second, and Quorate's 50. For the throughput, 64 Go clients put 256 bytes.
-After 60 000 puts each, three pairs take 30 turns of 0.7 s, and a relative figure is the median of the turns' ratios. CPU time is the sum over the members.
-On 0.10, five of the ten rounds had only six turns after 30 000 puts. The healthy pair's relative throughput was 83 % in those, and 94 % in the others.`,
+After 300 000 puts each, four pairs take 30 turns of 0.7 s, and a relative figure is the median of the turns' ratios. CPU time is the sum over the members.
+The second pair without the flag shows how far two equal pairs differ.`,
     layout: 'figures',
     ratios: 'none',
     figures: [['witness', /./]],
