@@ -23,7 +23,11 @@ const SEPARATION_MS = 8000;
 const LOST_FLOOR = 2 ** 50;
 
 /** A version of the record that no member has written. */
-function edited({ bytes }: StoredObject, version: string, edit: (fields: RecordJson) => void): StoredObject {
+export function edited(
+  { bytes }: StoredObject,
+  version: string,
+  edit: (fields: RecordJson) => void,
+): StoredObject {
   const fields = JSON.parse(utf8Text(bytes).split('\n')[1]!);
   edit(fields);
   const json = JSON.stringify(fields);

@@ -1,18 +1,18 @@
 // A pair with a sick member, a witness that misbehaves, or disks that went back in time.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8Bytes, utf8Text } from '@quorate/base';
-import { crc32c } from '@quorate/host';
 import { copyImage } from '../healing/copy-image.ts';
 import type { SimNode } from '../sim-node.ts';
+import { edited } from '../sim-witness.ts';
 import { type Pair, runPair } from './pair.ts';
 
 function editRecord({ witness }: Pair, changes: (fields: { registration: object }) => object): void {
   const name = witness.recordName!;
-  const fields = JSON.parse(utf8Text(witness.objects().get(name)!.bytes).split('\n')[1]!);
-  const json = JSON.stringify({ ...fields, ...changes(fields) });
-  const bytes = utf8Bytes(`quorate-witness 1 ${crc32c(utf8Bytes(json)).toString(16)}\n${json}\n`);
-  witness.objects().set(name, { bytes, version: json });
+  const stored = witness.objects().get(name)!;
+  witness.objects().set(
+    name,
+    edited(stored, `edited ${stored.version}`, (fields) => Object.assign(fields, changes(fields))),
+  );
 }
 
 /** @returns the function that frees the space again */
