@@ -95,7 +95,7 @@ export const UNSIMULATED_LIMITS: Choices = {
   PIECES_RESUME: [0],
   ...each('maxWorkingRows STREAM_QUEUE_MESSAGES PIPELINE_QUEUE_MESSAGES', [2, 16]),
   ...each('DEFRAG_MIN_FREE_BYTES minAwaitedFreedBytes COPY_CHUNK_BYTES TREE_PIECE_BYTES', [200, 2000]),
-  maxRemovedBytesPerCommit: [200, 2000],
+  maxRemovedBytesPerTransaction: [200, 2000],
   maxLoadedFreeEntries: [10, 50],
   delayedCommitBytes: [200, 2000],
   defaultMapSizeBytes: [2 ** 20],

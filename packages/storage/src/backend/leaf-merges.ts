@@ -16,6 +16,7 @@ import {
   type Revision,
   SparseLeaves,
 } from '../pages/sparse-leaves.ts';
+import { maxRemovedBytesPerTransaction } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
 import { databaseName } from './store-format.ts';
@@ -36,20 +37,43 @@ function recordKeyOf(record: LeafRecord): Uint8Array {
   return record.piece === undefined ? keyOf(record) : pieceKey(keyOf(record), record.piece);
 }
 
-/** The removals of one commit. Call `merge` first in its transaction, and `finish` after its appends. */
+/**
+ * Divides the removals of a commit, in ascending order, among as many transactions as their size needs.
+ * @param packed as in a `CommitRequest`
+ */
+export function divideRemovals(
+  environment: LmdbEnvironment,
+  packed: Float64Array,
+): { earlier: Removals[]; last: Removals } {
+  const revisions: Revision[] = [];
+  for (let at = 0; at < packed.length; at += 2)
+    revisions.push({ main: packed[at] as number, subMark: packed[at + 1] as number });
+  const earlier: Removals[] = [];
+  let start = 0;
+  let sum = 0;
+  for (const [at, revision] of revisions.sort(compareRevisions).entries()) {
+    const bytes = environment.bytesInPieces(keyOf(revision));
+    if (sum > 0 && bytes > 0 && sum + bytes > maxRemovedBytesPerTransaction) {
+      earlier.push(new Removals(environment, revisions.slice(start, at)));
+      [start, sum] = [at, 0];
+    }
+    sum += bytes;
+  }
+  return { earlier, last: new Removals(environment, revisions.slice(start)) };
+}
+
+/** The removals of one transaction. Call `merge` first in it, and `finish` after its appends. */
 export class Removals {
   readonly #environment: LmdbEnvironment;
-  readonly #revisions: Revision[] = [];
+  readonly #revisions: readonly Revision[];
   readonly #done = new Set<Revision>();
   /** For revisions of which `merge` has removed some pieces: a number above all of those. */
   readonly #removedPieces = new Map<Revision, number>();
 
-  /** @param packed as in a `CommitRequest` */
-  constructor(environment: LmdbEnvironment, packed: Float64Array) {
+  /** @param revisions in ascending order */
+  constructor(environment: LmdbEnvironment, revisions: readonly Revision[]) {
     this.#environment = environment;
-    for (let at = 0; at < packed.length; at += 2)
-      this.#revisions.push({ main: packed[at] as number, subMark: packed[at + 1] as number });
-    this.#revisions.sort(compareRevisions);
+    this.#revisions = revisions;
   }
 
   /** Performs the removals that allow leaves to be merged, and merges those. */

@@ -88,6 +88,8 @@ export let removalFileShare = 1 / 32;
 export let removalFreePagesShare = 1 / 4;
 /** These shares allow at most this many, because lmdb later loads all the pages that one commit has freed, in quadratic time. */
 export let maxRemovalsPerCommit = 3000;
+/** A transaction removes at most this size of values in pieces, for the same reason. */
+export let maxRemovedBytesPerTransaction = 32 * 2 ** 20;
 /** A commit may always have this many removals, */
 export let minRemovalsPerCommit = 250;
 /** or this many for each new revision in it, so that a compaction outpaces the writes on a slow disk. */
@@ -141,6 +143,7 @@ tunable({ removalSpaceShare }, (value) => (removalSpaceShare = value));
 tunable({ removalFileShare }, (value) => (removalFileShare = value));
 tunable({ removalFreePagesShare }, (value) => (removalFreePagesShare = value));
 tunable({ maxRemovalsPerCommit }, (value) => (maxRemovalsPerCommit = value));
+tunable({ maxRemovedBytesPerTransaction }, (value) => (maxRemovedBytesPerTransaction = value));
 tunable({ minRemovalsPerCommit }, (value) => (minRemovalsPerCommit = value));
 tunable({ slowReadMs }, (value) => (slowReadMs = value));
 tunable({ coldAfterFaults }, (value) => (coldAfterFaults = value));

@@ -230,6 +230,10 @@ export class LmdbBackend implements Backend {
     return oldest?.revisions.main(0) ?? Number.POSITIVE_INFINITY;
   }
 
+  beginRemovals(): void {
+    if (this.layers.current.records > 0) this.cut('now');
+  }
+
   deleteRevision(main: number, sub: number, tombstone: boolean): void {
     assert(!this.closed, 'the backend is closed');
     this.layers.current.removed.add(main, sub, tombstone);

@@ -46,7 +46,15 @@ import {
   withChecksum,
 } from './store-format.ts';
 import { type BackendEntry, type BackendSize, type BucketName, bucketNames } from './types.ts';
-import { cutValue, isPieceKey, ownMemory, PieceJoiner, pieceEnds, pieceKey } from './value-pieces.ts';
+import {
+  cutValue,
+  isPieceKey,
+  joinedLength,
+  ownMemory,
+  PieceJoiner,
+  pieceEnds,
+  pieceKey,
+} from './value-pieces.ts';
 
 /** Name of the data file in the environment's directory. */
 export const dataFileName = 'data.mdb';
@@ -273,6 +281,12 @@ export class LmdbEnvironment {
     }
     joiner.end();
     return undefined;
+  }
+
+  /** The length of a revision's value, without verifying it; 0 unless it is stored in pieces. */
+  bytesInPieces(key: Uint8Array): number {
+    const head = this.lookUp('key', pieceKey(key, 0));
+    return head === undefined ? 0 : joinedLength(head, 0);
   }
 
   /** The stored value, valid until the next read. @throws StoreDamageError */

@@ -12,7 +12,7 @@ export interface WriterSettings {
   readonly ownerInode?: bigint;
 }
 
-/** One transaction. Its arrays share one buffer, which the reply returns. */
+/** One transaction, after any that its removals need. Its arrays share one buffer, which the reply returns. */
 export interface CommitRequest {
   readonly kind: 'commit';
   readonly id: number;

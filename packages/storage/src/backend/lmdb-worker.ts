@@ -1,5 +1,5 @@
-// The writer thread: the only place that writes to the LMDB environment. It handles the main thread's messages in order, with one
-// transaction for each. Hashes and the copy of a defragmentation run in slices between messages.
+// The writer thread: the only place that writes to the LMDB environment. It handles the main thread's messages in order.
+// Hashes and the copy of a defragmentation run in slices between messages.
 
 import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';

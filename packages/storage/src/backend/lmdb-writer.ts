@@ -10,7 +10,7 @@ import { checkPinnedPages, isDamage } from '../pages/scan.ts';
 import { freeDiskBytes, isDiskFull } from './disk-full.ts';
 import { type BucketReader, hashAllSteps, hashRevisionsSteps } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
-import { Removals } from './leaf-merges.ts';
+import { divideRemovals, type Removals } from './leaf-merges.ts';
 import {
   fullDiskBytes,
   hashPauseMs,
@@ -209,13 +209,21 @@ export class LmdbWriter {
     if (this.closing) throw new Error(closedText);
   }
 
-  /** @returns false if nothing was committed, and the request is to wait for disk space */
+  /** @returns false if the request is to wait for disk space */
   private commit(request: CommitRequest): boolean {
     // Nothing may be committed after a failure, because the failed commit precedes this one.
     if (this.failure !== undefined) throw new Error(this.failure);
     try {
       this.file.expectOwnContents();
-      this.environment.write(request.bytes.length, () => this.write(request));
+      const { earlier, last } = divideRemovals(this.environment, request.removals);
+      // These go first, because they can be repeated if the request has to wait for disk space.
+      for (const removals of earlier) {
+        this.environment.write(0, () => {
+          removals.merge();
+          removals.finish();
+        });
+      }
+      this.environment.write(request.bytes.length, () => this.write(request, last));
       this.file.committed();
       if ((request.flush || !this.isDurable) && this.settings.unsafeNoSync !== true) {
         fdatasyncSync(this.file.descriptor);
@@ -269,11 +277,10 @@ export class LmdbWriter {
     }, spacePollMs);
   }
 
-  private write(request: CommitRequest): void {
+  private write(request: CommitRequest, removals: Removals): void {
     const { environment, revisionKey } = this;
     const { bytes, appends, changes } = request;
     const shortKey = revisionKey.subarray(0, tombstoneKeyBytes - 1);
-    const removals = new Removals(environment, request.removals);
     removals.merge();
     for (let at = 0; at < appends.length; at += 4) {
       const subMark = appends[at + 1] as number;

@@ -245,6 +245,8 @@ export class MemoryBackend implements Backend {
     done();
   }
 
+  beginRemovals(): void {}
+
   setWaitsForSpace(): void {}
 
   expediteHashes(): void {}

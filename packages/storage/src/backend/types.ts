@@ -130,10 +130,10 @@ export interface PageCache {
  *
  * - Writes are visible to reads at once and committed later, all writes of one commit in one transaction. A commit starts only
  *   between turns of the event loop (or when `forceCommit` is called), so what one synchronous stretch of
- *   code writes is never torn apart.
+ *   code writes is never torn apart. The only exception is `deleteRevision`.
  * - A commit is due `commitIntervalMs` after the first write, or when `commitRecords` records wait. While commits are
  *   costly, the interval may be up to 5 s.
- * - When a commit fails (disk full, I/O error) nothing of it is on disk, `onError` of the options is called once and
+ * - When a commit fails (disk full, I/O error) none of its other writes is on disk, `onError` of the options is called once and
  *   every later commit is refused: the owner must stop, the log still holds the writes.
  */
 export interface Backend {
@@ -162,7 +162,9 @@ export interface Backend {
   appendRevisions(revisions: PendingRevisions): void;
   /** The backend no longer refers to the bytes that were appended for revisions below this one. */
   readonly oldestBorrowedRevision: number;
-  /** Removes a revision (compaction). */
+  /** The writes so far are committed before any revision that is removed from now on. */
+  beginRemovals(): void;
+  /** Removes a revision (compaction). The lowest removals of a commit may reach the disk before the rest of it. */
   deleteRevision(main: number, sub: number, tombstone: boolean): void;
   /** The encoded KeyValue of a revision, or undefined. It is the caller's to keep, unless it is in `memory`. */
   getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined;

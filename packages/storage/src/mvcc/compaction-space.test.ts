@@ -1,18 +1,24 @@
 // What a compaction does to the size of a real store's file.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock as clock, type LimitValues, seededRandom, withProbes } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { LmdbBackend } from '../backend/index.ts';
+import { maxRemovedBytesPerTransaction } from '../backend/limits.ts';
+import { storeFilePath } from '../backend/store-directory.ts';
+import { markerKey } from '../backend/store-format.ts';
+import { leafPage, pagesOf, readCount } from '../pages/format.ts';
+import { bucketsOf, nodeOf, readNewestMeta } from '../pages/packer.ts';
+import { keyAt } from '../pages/remains.ts';
 import { pageBytes } from '../testing/page-size.ts';
-import { maxRemovedBytesPerCommit } from './limits.ts';
 import { openMvccStore } from './store.ts';
 import { bytes, noLeases, throwError as onError } from './testing/fixtures.ts';
 
 const WRITES = 24_000;
 
-async function openStore(t: TestContext, limits: LimitValues = {}) {
+async function openStore(t: TestContext, limits: LimitValues = {}, { hashCompactions = true } = {}) {
   const directory = join(testDirectory(t), 'db.lmdb');
   const backend = withProbes(
     { limits, marks: new Set() },
@@ -26,7 +32,7 @@ async function openStore(t: TestContext, limits: LimitValues = {}) {
       random,
       onError,
       leases: noLeases,
-      hashCompactions: true,
+      hashCompactions,
       compactionBatchLimit: 250,
       compactionSleepIntervalMs: 1,
     });
@@ -110,28 +116,42 @@ for (const { pages, smallBefore = 0, deletes = false, restarts = false } of [
   });
 }
 
-test('no commit of a compaction frees many more pages than lmdb can load at once', async (t) => {
-  const { backend, store, put } = await openStore(t);
-  const valueBytes = 2 ** 20;
-  for (let n = 0; n < (2.5 * maxRemovedBytesPerCommit) / valueBytes; n++) put('key', valueBytes);
-  await backend.forceCommit();
-  const sizes: number[] = [];
-  const ignore = (): void => {};
-  // It is called before the size is updated.
-  const committed = (): void => void sizes.push(backend.size().bytesInUse);
-  backend.setObserver({
-    committed,
-    defragmentBegan: ignore,
-    defragmentEnded: ignore,
-    snapshotClosed: ignore,
-    hashed: ignore,
+/** Each transaction whose pages are still in the file, oldest first. */
+function transactionsOf(directory: string) {
+  const file = readFileSync(storeFilePath(directory));
+  const pageAt = (number: number): Buffer => file.subarray(number * pageBytes, (number + 1) * pageBytes);
+  return Array.from({ length: file.length / pageBytes }, (_, number) => pageAt(number))
+    .filter((page) => page.readUInt16LE(18) === leafPage && keyAt(page, nodeOf(page, 0)).equals(markerKey))
+    .map((page) => {
+      const trees = new Map(bucketsOf(page).map(({ name, tree }) => [name, tree]));
+      const meta = trees.get('meta')?.root ?? -1;
+      const holds = (key: string): boolean => meta >= 0 && pageAt(meta).includes(key);
+      return { id: readCount(page, 8), revisionPages: pagesOf(trees.get('key')!), holds };
+    })
+    .sort((a, b) => a.id - b.id);
+}
+
+for (const latestBytes of [2 ** 20, 1]) {
+  test(`no transaction of a compaction frees many more pages than lmdb can load at once, if the latest value has ${latestBytes} bytes`, async (t) => {
+    const { backend, store, put } = await openStore(t, {}, { hashCompactions: false });
+    for (let n = 0; n < (2.5 * maxRemovedBytesPerTransaction) / 2 ** 20; n++) put('key', 2 ** 20);
+    put('key', latestBytes);
+    // It keeps the pages of every later transaction in the file.
+    const snapshot = await backend.snapshot();
+    const first = readNewestMeta(backend.openFile.descriptor).transaction;
+    await store.compact(store.revision);
+    snapshot.close();
+    const transactions = transactionsOf(backend.directory).filter(({ id }) => id >= first);
+    for (const [at, { revisionPages, holds }] of transactions.slice(1).entries()) {
+      const freedBytes = (transactions[at]!.revisionPages - revisionPages) * pageBytes;
+      assert.ok(freedBytes < 1.1 * maxRemovedBytesPerTransaction, `${freedBytes}`);
+      assert.ok(freedBytes <= 0 || holds('scheduledCompactRev'), 'a crash would resume the compaction');
+      assert.ok(!holds('finishedCompactRev') || revisionPages * pageBytes < 2 ** 21, 'it ends last');
+    }
+    assert.ok(transactions.at(-1)?.holds('finishedCompactRev'));
+    assert.ok(backend.size().bytesInUse < 2 ** 21);
   });
-  await store.compact(store.revision);
-  committed();
-  const freed = sizes.slice(1).map((bytes, at) => (sizes[at] as number) - bytes);
-  assert.ok(Math.max(...freed) < 1.1 * maxRemovedBytesPerCommit, `${freed}`);
-  assert.ok(backend.size().bytesInUse < 2 * valueBytes);
-});
+}
 
 test("a key's large latest value does not make a compaction of its small ones commit often", async (t) => {
   const { backend, store, put } = await openStore(t);

@@ -12,12 +12,7 @@
 import { type Clock, clearTimer, coverageMark, type Steps, type Timer, TurnBudget } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import {
-  indexStepKeys,
-  maxCompactionPassKeys,
-  maxRemovedBytesPerCommit,
-  minAwaitedFreedBytes,
-} from './limits.ts';
+import { indexStepKeys, maxCompactionPassKeys, minAwaitedFreedBytes } from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
 import { ObsoleteRevisions } from './obsolete-revisions.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
@@ -61,8 +56,6 @@ export class Compaction {
    * frees.
    */
   private bytesInUse = 0;
-  /** What is left of the store's size after the commits that this compaction has forced. */
-  private freeableBytes = 0;
   private hasRemoved = false;
   private dropped = new DroppedRevisions();
   private droppedAt = 0;
@@ -213,18 +206,7 @@ export class Compaction {
     this.dropped = new DroppedRevisions();
     this.droppedAt = 0;
     const { mains } = this.dropped;
-    const { backend, batchLimit } = this.options;
-    // The estimate is far too high if a key's earlier values were smaller, but a compaction cannot free more than the store holds.
-    if (!this.hasRemoved) this.freeableBytes = backend.size().bytesInUse + backend.pendingBytes;
-    const isCommitDue = (): boolean =>
-      Math.min(obsolete.takenBytes, this.freeableBytes) >= maxRemovedBytesPerCommit;
-    if (isCommitDue()) {
-      obsolete.takenBytes = 0;
-      this.freeableBytes -= maxRemovedBytesPerCommit;
-      // The backend reports a failed commit itself.
-      backend.forceCommit().catch(() => {});
-    }
-    const hasMore = (): boolean => !obsolete.isDone && mains.length < batchLimit && !isCommitDue();
+    const hasMore = (): boolean => !obsolete.isDone && mains.length < this.options.batchLimit;
     yield* this.repeat('indexSlice', hasMore, () => obsolete.step(this.dropped));
     if (obsolete.isDone) this.obsolete = undefined;
     return mains.length > 0 && this.fetchDropped();
@@ -254,6 +236,7 @@ export class Compaction {
     const count = end - this.droppedAt;
     if (end < mains.length) coverageMark('the backend takes only a part of a batch of removals');
     if (!this.hasRemoved) this.bytesInUse = backend.size().bytesInUse + backend.pendingBytes;
+    if (!this.hasRemoved && count > 0) backend.beginRemovals();
     const removeNext = (): void => {
       const subMark = subMarks[this.droppedAt] as number;
       backend.deleteRevision(mains[this.droppedAt++] as number, subMark >> 1, (subMark & 1) === 1);

@@ -22,8 +22,6 @@ export let defaultCompactionBatchLimit = 1_000;
 export const defaultCompactionSleepIntervalMs = 10;
 /** Keys whose obsolete revisions a compaction merges in one pass over the store. Each takes 16 bytes meanwhile. */
 export let maxCompactionPassKeys = 2 ** 21;
-/** A compaction commits after removing values of this size, as estimated from each key's latest, because lmdb later loads one commit's freed pages in quadratic time. */
-export let maxRemovedBytesPerCommit = 32 * 2 ** 20;
 /** Keys or revisions in one step of a compaction or a hash. */
 export let indexStepKeys = 32;
 /** Hashes of compactions that are kept, as in etcd. */
@@ -97,7 +95,6 @@ tunable({ recordSegmentBytes }, (value) => (recordSegmentBytes = value));
 tunable({ maxCachedRangeKeys }, (value) => (maxCachedRangeKeys = value));
 tunable({ defaultCompactionBatchLimit }, (value) => (defaultCompactionBatchLimit = value));
 tunable({ maxCompactionPassKeys }, (value) => (maxCompactionPassKeys = value));
-tunable({ maxRemovedBytesPerCommit }, (value) => (maxRemovedBytesPerCommit = value));
 tunable({ indexStepKeys }, (value) => (indexStepKeys = value));
 tunable({ releaseMemoryRevisions }, (value) => (releaseMemoryRevisions = value));
 tunable({ maxWatchersPerSync }, (value) => (maxWatchersPerSync = value));

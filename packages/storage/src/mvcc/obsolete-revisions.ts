@@ -9,8 +9,6 @@ import { assert } from '@quorate/base';
 import type { DroppedRevisions, KeyIndex } from './key-index.ts';
 
 export class ObsoleteRevisions {
-  /** An estimate of the size of the values that were taken, from each key's latest value. The caller may reset it. */
-  takenBytes = 0;
   readonly #index: KeyIndex;
   readonly #revision: number;
   readonly #endSlot: number;
@@ -55,7 +53,6 @@ export class ObsoleteRevisions {
   #take(dropped: DroppedRevisions): void {
     const index = this.#index;
     const slot = this.#slots[0] as number;
-    this.takenBytes += index.slots.valueLength(slot);
     const count = dropped.mains.length;
     const isLast = index.compact(slot, this.#revision, 1, dropped);
     assert(dropped.mains[count] === this.#mains[0], 'the revision at the root is the one that was dropped');
