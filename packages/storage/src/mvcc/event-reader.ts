@@ -4,7 +4,7 @@ import { asBuffer, emptyBytes, keyFromLatin1, type Steps } from '@quorate/base';
 import type { Backend, Fetch, RevisionEntry } from '../backend/index.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
 import { KeyValueReader } from './key-value.ts';
-import { fetchedWatchSlices, watchSyncBytes, watchSyncRecords } from './limits.ts';
+import { fetchedWatchSlices, watchBatchBytes, watchSliceGrowth, watchSyncBytes, watchSyncRecords } from './limits.ts';
 import { EventType, type Prefetcher } from './types.ts';
 
 /** The parts of the store that watches read. */
@@ -21,6 +21,7 @@ export class EventReader {
   readonly #resume: () => void;
   /** The prefetched history: the revision at which it continues, and how many more consecutive reads it covers. */
   #fetched = { main: 0, reads: 0 };
+  #sliceBytes = watchSyncBytes;
   /** The next step should wait for `resume`. */
   isFetching = false;
 
@@ -34,11 +35,12 @@ export class EventReader {
    * `through` is that revision; read it with `portion`.
    */
   *read(from: number): Steps<{ events: StoredEvent[] | undefined; through: number }> {
-    const entries = yield* this.#entries(from, 0);
+    const maxBytes = this.#sliceBytes;
+    const entries = yield* this.#entries(from, 0, maxBytes);
     let through = this.#source.revision;
     let bytes = 0;
     for (const entry of entries) bytes += entry.value.length;
-    if (entries.length >= watchSyncRecords || bytes >= watchSyncBytes) {
+    if (entries.length >= watchSyncRecords || bytes >= maxBytes) {
       // The last revision may be incomplete.
       const last = (entries.at(-1) as RevisionEntry).main;
       while (entries.at(-1)?.main === last) entries.pop();
@@ -48,9 +50,15 @@ export class EventReader {
     return { events: entries.map((entry) => this.#toEvent(entry)), through };
   }
 
+  /** Call after each `read` is delivered. A sink that pauses takes about one batch, and the rest of the slice must be read again. */
+  adaptSlice({ hasPaused }: { readonly hasPaused: boolean }): void {
+    const bytes = hasPaused ? watchBatchBytes : Math.ceil(watchSliceGrowth * this.#sliceBytes);
+    this.#sliceBytes = Math.min(bytes, watchSyncBytes);
+  }
+
   /** The next events of one revision. There are none at its end. */
   *portion(revision: number, sub: number): Steps<{ events: StoredEvent[]; nextSub: number }> {
-    const entries = yield* this.#entries(revision, sub, revision);
+    const entries = yield* this.#entries(revision, sub, watchSyncBytes, revision);
     return { events: entries.map((entry) => this.#toEvent(entry)), nextSub: (entries.at(-1)?.sub ?? 0) + 1 };
   }
 
@@ -72,10 +80,10 @@ export class EventReader {
   }
 
   /** `through` defaults to the revision of the store in the last step. */
-  *#entries(main: number, sub: number, through?: number): Steps<RevisionEntry[]> {
+  *#entries(main: number, sub: number, maxBytes: number, through?: number): Steps<RevisionEntry[]> {
     const source = this.#source;
     const read = (): RevisionEntry[] =>
-      source.readRevisions(main, sub, (through ?? source.revision) + 1, watchSyncRecords, watchSyncBytes);
+      source.readRevisions(main, sub, (through ?? source.revision) + 1, watchSyncRecords, maxBytes);
     if (source.pageCache === undefined) return read();
     if (this.#fetched.main !== main || this.#fetched.reads === 0) {
       const entries = source.pageCache.attempt(read);

@@ -45,6 +45,8 @@ export let watchSyncRecords = 500;
 export const catchUpPace = 8;
 /** Bytes of records read from history in one slice of a catch-up. */
 export let watchSyncBytes = 2 * 2 ** 20;
+/** After a sink has paused, a slice is one batch, and grows by this factor while no sink pauses. */
+export const watchSliceGrowth = 1.125;
 /**
  * How long one batch of unsynced watchers is served before the next. It must advance by far more revisions than are
  * written meanwhile. Rotating after every slice would leave many watchers unsynced forever under load.

@@ -132,3 +132,16 @@ test('progress follows the pending events, and a closed store delivers nothing',
   assert.deepEqual(await delivered(watchResyncMs), ['2 through 2 to 1']);
   assert.throws(() => watch(), { kind: MvccErrorKind.closed });
 });
+
+test('a catch-up reads little more than its sink takes before each pause', async (t) => {
+  const { backend, hub, client, put, watch, delivered } = await setUp();
+  const REVISIONS = 400;
+  for (let n = 0; n < REVISIONS; n++) put('a', watchBatchBytes / 8);
+  const reads = t.mock.method(backend, 'readRevisions');
+  client.takesMore = () => false;
+  const watcher = watch({ startRevision: 2 });
+  while ((await delivered()).length > 0) hub.resume(watcher);
+  assert.deepEqual([watcher.synced, hub.stats.eventsSent], [true, REVISIONS]);
+  const read = reads.mock.calls.flatMap(({ result }) => result ?? []).length;
+  assert.ok(read < 1.5 * REVISIONS, `${read} revisions were read`);
+});

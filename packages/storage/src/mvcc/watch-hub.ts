@@ -469,6 +469,7 @@ export class StoreWatchHub implements WatchHub {
     if (from < source.compactRevision) return;
     this.pausedInStep.clear();
     yield* this.historyDelivery.toGroups(touched, through);
+    this.history.adaptSlice({ hasPaused: this.pausedInStep.size > 0 });
     if (events !== undefined) this.lastStep = { watchers: due, set: members };
     for (const watcher of batch) {
       if (!this.isInStep(watcher)) continue;
