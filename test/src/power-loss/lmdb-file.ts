@@ -2,6 +2,7 @@
 // every page up to the last one is in a tree, holds a value, or is listed as free, and none is two of these.
 
 import { strict as assert } from 'node:assert';
+import { crc32 } from 'node:zlib';
 import { crc32c } from '@quorate/host';
 
 const HEADER_BYTES = 24;
@@ -55,8 +56,10 @@ export class LmdbFile {
       let pieces: Buffer[] = [];
       this.walk(value.readUIntLE(ROOT, 6), (key, data) => {
         const payload = data.subarray(0, -4);
-        assert.equal(data.readUInt32LE(payload.length), crc32c(payload, crc32c(key)), 'the checksum matches');
-        if (bucket !== 'key' || key.length <= TOMBSTONE_KEY_BYTES) {
+        const isPiece = bucket === 'key' && key.length > TOMBSTONE_KEY_BYTES;
+        const checksum = (isPiece ? crc32 : crc32c)(payload, crc32c(key));
+        assert.equal(data.readUInt32LE(payload.length), checksum, 'the checksum matches');
+        if (!isPiece) {
           assert.equal(pieces.length, 0, 'the previous revision has all its pieces');
           return visit(bucket, key, payload);
         }

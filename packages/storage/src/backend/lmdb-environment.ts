@@ -54,6 +54,7 @@ import {
   PieceJoiner,
   pieceEnds,
   pieceKey,
+  recordKind,
 } from './value-pieces.ts';
 
 /** Name of the data file in the environment's directory. */
@@ -136,7 +137,6 @@ export class LmdbEnvironment {
   readonly root: LmdbRoot;
   private readonly databases: Record<BucketName, LmdbDatabase>;
   readonly revisions: RevisionReader;
-  private readonly joiner = this.newJoiner();
 
   /** Opens (and creates) the environment in a directory. @throws LMDB's errors: not a database, no space, in use */
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
@@ -225,7 +225,8 @@ export class LmdbEnvironment {
   verify(name: BucketName, key: Uint8Array, stored: Uint8Array): number {
     const { length } = stored;
     if (this.format === 1) return length;
-    if (hasValidChecksum(crc32c(key), stored, 0, length)) return length - checksumBytes;
+    if (hasValidChecksum(crc32c(key), stored, 0, length, recordKind(name, key.length)))
+      return length - checksumBytes;
     throw this.damaged(mismatchText(name, key));
   }
 
@@ -268,19 +269,11 @@ export class LmdbEnvironment {
   /** The value of a revision that is stored in pieces. @throws StoreDamageError */
   private getPieces(name: BucketName, key: Uint8Array, memory = ownMemory): Uint8Array | undefined {
     if (!isRevision(name, key)) return undefined;
-    const { joiner } = this;
-    joiner.reset();
-    for (let number = 0; ; number++) {
-      const piece = pieceKey(key, number);
-      const shared = this.lookUp(name, piece);
-      // Without a head, one more look-up tells a damaged revision from an absent one.
-      if (shared === undefined && number === 0) continue;
-      if (shared === undefined) break;
-      if (joiner.add(piece, 0, piece.length, shared, 0, this.verify(name, piece, shared), memory))
-        return joiner.value;
+    try {
+      return this.revisions.joined(key, memory);
+    } catch (error) {
+      throw this.readError(name, error);
     }
-    joiner.end();
-    return undefined;
   }
 
   /** The length of a revision's value, without verifying it; 0 unless it is stored in pieces. */
@@ -294,12 +287,17 @@ export class LmdbEnvironment {
     try {
       return this.databases[name].getBinaryFast(key);
     } catch (error) {
-      const { code, message } = error as { code?: unknown; message: string };
-      if (code !== MDB_PAGE_NOTFOUND && code !== MDB_CORRUPTED) throw error;
-      // LMDB refuses every later read of this transaction.
-      this.refresh();
-      throw this.damaged(`${message}, in bucket ${name}`);
+      throw this.readError(name, error);
     }
+  }
+
+  /** Turns LMDB's errors about damage into a StoreDamageError. */
+  private readError(name: BucketName, error: unknown): unknown {
+    const { code, message } = error as { code?: unknown; message: string };
+    if (code !== MDB_PAGE_NOTFOUND && code !== MDB_CORRUPTED) return error;
+    // LMDB refuses every later read of this transaction.
+    this.refresh();
+    return this.damaged(`${message}, in bucket ${name}`);
   }
 
   /** The value of a stored record. @throws StoreDamageError */

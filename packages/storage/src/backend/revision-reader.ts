@@ -9,7 +9,7 @@ import { RevisionCursor, type RevisionStore } from './revision-cursor.ts';
 import { isTombstoneKey, readUint64, subOf } from './revision-key.ts';
 import { checksumBytes } from './store-format.ts';
 import type { RevisionEntry } from './types.ts';
-import { ownMemory, type PieceJoiner } from './value-pieces.ts';
+import { ownMemory, type PieceJoiner, pieceKey, pieceNumberLimit } from './value-pieces.ts';
 
 /**
  * Called for every revision of a scan; `value` holds the value in its first `length` bytes, during the call only.
@@ -33,6 +33,16 @@ export class RevisionReader {
     this.#store = store;
     this.#cursor = new RevisionCursor(store);
     this.#joiner = store.newJoiner();
+  }
+
+  /** The value of a revision that is stored in pieces. A cursor reads them faster than a look-up for each. @throws StoreDamageError */
+  joined(key: Uint8Array, memory: Allocator): Uint8Array | undefined {
+    const joiner = this.#joiner;
+    joiner.reset();
+    for (const _ of this.#cursor.steps({ start: key, end: pieceKey(key, pieceNumberLimit) }))
+      if (this.#join(memory)) return joiner.value;
+    joiner.end();
+    return undefined;
   }
 
   /** Visits up to `limit` revisions from a revision key on. @returns how many @throws StoreDamageError */

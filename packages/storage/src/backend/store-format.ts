@@ -2,10 +2,10 @@
 //
 //   1   one LMDB database per bucket, values as etcd stores them; no marker
 //   2   a marker, and after each value the CRC-32C of its key and value, little-endian
-//   3   as 2, but a large revision is cut into several records (value-pieces.ts)
+//   3   as 2, but a large revision is cut into several records, whose checksums continue with CRC-32 after the key (value-pieces.ts)
 
 import { FatalError } from '@quorate/base';
-import { crc32c } from '@quorate/host';
+import { crc32, crc32c } from '@quorate/host';
 import { readUint64, revisionKeyBytes } from './revision-key.ts';
 import type { BucketName } from './types.ts';
 
@@ -39,8 +39,16 @@ export function databaseName(bucket: BucketName, format: StoreFormat): string {
   return bucket === 'alarm' && format > 1 ? 'alarms' : bucket;
 }
 
+export type RecordKind = 'whole' | 'piece';
+
 /** Whether the stored value `bytes[start, end)` ends in its checksum. `keyCrc` is the CRC-32C of its key. */
-export function hasValidChecksum(keyCrc: number, bytes: Uint8Array, start: number, end: number): boolean {
+export function hasValidChecksum(
+  keyCrc: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  kind: RecordKind,
+): boolean {
   const at = end - checksumBytes;
   if (at < start) return false;
   const stored =
@@ -48,7 +56,7 @@ export function hasValidChecksum(keyCrc: number, bytes: Uint8Array, start: numbe
     ((bytes[at + 1] as number) << 8) |
     ((bytes[at + 2] as number) << 16) |
     ((bytes[at + 3] as number) << 24);
-  return (crc32c(bytes, keyCrc, start, at) | 0) === stored;
+  return ((kind === 'piece' ? crc32 : crc32c)(bytes, keyCrc, start, at) | 0) === stored;
 }
 
 /** Names a record whose checksum does not match. */

@@ -1,7 +1,7 @@
 // How format 3 stores a large revision: as several records, none of which needs more than one page. See "Pieces" in DESIGN.md.
 //
 //   key     the revision's key, then the piece's number from 0 (4 bytes, big-endian)
-//   value   a part of the revision's value, then the checksum that every record has
+//   value   a part of the revision's value, then a checksum: the CRC-32 of that part, continued from the key's CRC-32C
 //
 // Piece 0, the head, is always in a leaf. It begins with the value's length and a digest of the other pieces' checksums (4 bytes
 // each, little-endian). The rest, which is what would not fill a page, comes first. It is in the head, or in two halves if they
@@ -9,10 +9,11 @@
 //
 // Example: with pages of 4 KiB, 10,500 bytes become 1182 + 1182 in leaves, and two overflow pages of 4068.
 import type { Allocator } from '@quorate/base';
-import { crc32c } from '@quorate/host';
+import { crc32, crc32c } from '@quorate/host';
 import { headBytes, longReferenceBytes, nodeHeadBytes, readUint32 } from '../pages/format.ts';
 import { readUint64, revisionKeyBytes, tombstoneKeyBytes } from './revision-key.ts';
-import { checksumBytes, type StoreFormat } from './store-format.ts';
+import { checksumBytes, type RecordKind, type StoreFormat } from './store-format.ts';
+import type { BucketName } from './types.ts';
 
 // These numbers are part of the format, because a salvage computes how many records a value had.
 const NUMBER_BYTES = 4;
@@ -23,6 +24,9 @@ const HEAD_NODE_BYTES = NODE_BYTES + NUMBER_BYTES + pieceHeaderBytes;
 const REFERENCE_NODE_BYTES = NODE_BYTES - checksumBytes + NUMBER_BYTES + longReferenceBytes;
 /** Protocol Buffers allow no longer message. */
 const MAX_VALUE_BYTES = 2 ** 31 - 1;
+
+/** Above every piece's number. A key with it still comes before that of the revision's tombstone. */
+export const pieceNumberLimit = 2 ** 24;
 
 export interface StoreLayout {
   readonly format: StoreFormat;
@@ -56,6 +60,10 @@ export function recordCount(valueBytes: number, layout: StoreLayout): number {
 /** Whether a key of this length in the bucket `key` is that of a piece. */
 export function isPieceKey(keyBytes: number): boolean {
   return keyBytes === revisionKeyBytes + NUMBER_BYTES || keyBytes === tombstoneKeyBytes + NUMBER_BYTES;
+}
+
+export function recordKind(bucket: BucketName, keyBytes: number): RecordKind {
+  return bucket === 'key' && isPieceKey(keyBytes) ? 'piece' : 'whole';
 }
 
 /** The length of the revision's key at the start of a record's key. */
@@ -108,7 +116,7 @@ export function cutValue(revisionKey: Uint8Array, value: Uint8Array, ends: reado
   const bytes = cutMemory.take(pieceHeaderBytes + value.length + checksumBytes * ends.length);
   const pieces: Uint8Array[] = [];
   const addChecksum = (number: number, start: number, end: number): number => {
-    const checksum = crc32c(bytes, crc32c(pieceKey(revisionKey, number)), start, end);
+    const checksum = crc32(bytes, crc32c(pieceKey(revisionKey, number)), start, end);
     bytes.writeUInt32LE(checksum, end);
     pieces[number] = new Uint8Array(bytes.buffer, bytes.byteOffset + start, end + checksumBytes - start);
     return checksum;

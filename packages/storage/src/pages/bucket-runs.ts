@@ -17,6 +17,7 @@ import {
   PieceJoiner,
   pieceNumber,
   ReusedBuffer,
+  recordKind,
   revisionKeyLength,
 } from '../backend/value-pieces.ts';
 import type { EntryRun } from '../entry-run.ts';
@@ -246,7 +247,8 @@ class RunBuilder {
     const long = readUint16(page, node + 4) === longValue && Buffer.allocUnsafe(headBytes + storedBytes);
     if (long) this.#pages.readLong(readCount(page, value), long);
     const [bytes, start] = long ? [long, headBytes] : [page, value];
-    if (hasValidChecksum(crc32c(page, 0, key, value), bytes, start, start + storedBytes)) return true;
+    const kind = recordKind(this.#options.bucket, value - key);
+    if (hasValidChecksum(crc32c(page, 0, key, value), bytes, start, start + storedBytes, kind)) return true;
     onMismatch(mismatchText(this.#options.bucket, page.subarray(key, value)));
     return false;
   }
@@ -265,7 +267,8 @@ class RunBuilder {
   }
 
   #verify(bytes: Buffer, key: number, value: number, end: number): void {
-    if (!hasValidChecksum(crc32c(bytes, 0, key, value), bytes, value, end))
+    const kind = recordKind(this.#options.bucket, value - key);
+    if (!hasValidChecksum(crc32c(bytes, 0, key, value), bytes, value, end, kind))
       throw new PageError(mismatchText(this.#options.bucket, bytes.subarray(key, value)));
   }
 }

@@ -14,7 +14,7 @@ import {
   type StoreFormat,
 } from '../backend/store-format.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
-import { isPieceKey, PieceJoiner } from '../backend/value-pieces.ts';
+import { PieceJoiner, recordKind } from '../backend/value-pieces.ts';
 import { PageError } from './errors.ts';
 import {
   branchPage,
@@ -243,10 +243,11 @@ export class PageChecker {
     const visit = this.#visit;
     const joiner = this.#joiner;
     this.#visit = (bucket, page, keyStart, keyEnd, bytes, start, storedEnd) => {
-      const isPiece = bucket === 'key' && isPieceKey(keyEnd - keyStart);
+      const kind = recordKind(bucket, keyEnd - keyStart);
+      const isPiece = kind === 'piece';
       const end = storedEnd - checksumBytes;
       if (!isPiece) joiner.end();
-      if (!hasValidChecksum(crc32c(page, 0, keyStart, keyEnd), bytes, start, storedEnd)) {
+      if (!hasValidChecksum(crc32c(page, 0, keyStart, keyEnd), bytes, start, storedEnd, kind)) {
         if (isPiece) joiner.skip(page, keyStart, keyEnd);
         this.#mismatch(bucket, mismatchText(bucket, page.subarray(keyStart, keyEnd)));
       } else if (!isPiece) visit(bucket, page, keyStart, keyEnd, bytes, start, end);

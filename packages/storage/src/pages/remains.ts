@@ -225,10 +225,11 @@ export class StoreRemains {
     if (this.format === 1)
       return { key, value: stored, isIntact: !isRevisionKey(key) || keyIn(stored) !== undefined };
     if (size < checksumBytes) return unreadable;
+    const kind = isPieceKey(key.length) && isRevisionKey(key) ? 'piece' : 'whole';
     return {
       key,
       value: stored.subarray(0, -checksumBytes),
-      isIntact: hasValidChecksum(crc32c(key), stored, 0, size),
+      isIntact: hasValidChecksum(crc32c(key), stored, 0, size, kind),
     };
   }
 

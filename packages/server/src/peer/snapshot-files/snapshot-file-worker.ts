@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync } from 'node:fs';
 import { assert } from '@quorate/base';
-import { serveTasks } from '@quorate/host';
+import { crc32, serveTasks } from '@quorate/host';
 import {
   type ExtraBucket,
   type ExtraMeta,
@@ -16,7 +16,6 @@ import {
   type StorePosition,
 } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
-import { transferChecksum } from './transfer-checksum.ts';
 
 /** The digest follows the last piece. It is the SHA-256 of the file for the bbolt format only. */
 export type FilePiece = { readonly bytes: Uint8Array } | { readonly digest: Uint8Array };
@@ -31,7 +30,7 @@ const spare: Buffer[] = [];
 function* pagesAndSum(packer: PagePacker): Generator<Uint8Array, void> {
   let sum = 0;
   for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {
-    sum = transferChecksum(piece, sum);
+    sum = crc32(piece, sum);
     yield piece;
   }
   const trailer = Buffer.allocUnsafeSlow(SUM_BYTES);

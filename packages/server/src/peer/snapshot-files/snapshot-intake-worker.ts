@@ -1,9 +1,8 @@
 // Worker thread that verifies and writes a received store. When it reports success, the store is complete and durable.
 import { assert } from '@quorate/base';
-import { emitTaskEvent, rmSync, serveTasks } from '@quorate/host';
+import { crc32, emitTaskEvent, rmSync, serveTasks } from '@quorate/host';
 import { type IndexPortion, memoryOfPortion, PagedStore, type PagedStoreResult } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
-import { transferChecksum } from './transfer-checksum.ts';
 
 /** Key index data for the next batch of records, or `indexed` after the last batch. */
 export type IntakeEvent = IndexPortion | 'indexed';
@@ -16,7 +15,7 @@ let hasFailed = false;
 function take(pages: Buffer): PagedStore {
   assert(store !== undefined && !hasFailed, 'the store is open');
   try {
-    sum = transferChecksum(pages, sum);
+    sum = crc32(pages, sum);
     store.take(pages);
     return store;
   } catch (error) {

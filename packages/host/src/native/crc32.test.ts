@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { crc32 } from 'node:zlib';
-import { transferChecksum } from './transfer-checksum.ts';
+import zlib from 'node:zlib';
+import { crc32 } from './crc32.ts';
 
 test("the checksum is zlib's, as in earlier releases, before and after the addon loads", () => {
   const pieces = [4096, 0, 2 ** 21, 0, 4096].map((bytes) => randomBytes(bytes));
-  const sum = pieces.reduce((before, piece) => transferChecksum(piece, before), 0);
-  assert.equal(sum, crc32(Buffer.concat(pieces)));
+  const sum = pieces.reduce((before, piece) => crc32(piece, before), 0);
+  assert.equal(sum, zlib.crc32(Buffer.concat(pieces)));
 });
