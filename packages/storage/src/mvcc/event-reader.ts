@@ -4,7 +4,13 @@ import { asBuffer, emptyBytes, keyFromLatin1, type Steps } from '@quorate/base';
 import type { Backend, Fetch, RevisionEntry } from '../backend/index.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
 import { KeyValueReader } from './key-value.ts';
-import { fetchedWatchSlices, watchBatchBytes, watchSliceGrowth, watchSyncBytes, watchSyncRecords } from './limits.ts';
+import {
+  fetchedWatchSlices,
+  watchBatchBytes,
+  watchSliceGrowth,
+  watchSyncBytes,
+  watchSyncRecords,
+} from './limits.ts';
 import { EventType, type Prefetcher } from './types.ts';
 
 /** The parts of the store that watches read. */

@@ -48,7 +48,7 @@ export class IndexBuilder {
       );
       slots.setLeaseHalves(slot, marks[mark + 2] as number, marks[mark + 3] as number);
       slots.setChecksum(slot, marks[mark + 4] as number);
-      if (!slots.isDead(slot)) slots.setValueLength(slot, marks[mark + 5] as number);
+      slots.setValueLength(slot, marks[mark + 5] as number);
       keyStart = keyEnd;
     }
     this.#revision = main;

@@ -9,6 +9,7 @@ import { NodePool } from './node-pool.ts';
 import { RevisionHistory } from './revision-history.ts';
 import { none, SlotTable } from './slot-table.ts';
 import { bytes } from './testing/fixtures.ts';
+import { smallStore } from './testing/small-store.ts';
 
 test('a pool grows by pages, and hands out released nodes first', () => {
   const pool = new NodePool(3);
@@ -125,4 +126,14 @@ test('every search of a history skips entries, down to its floor', (t) => {
     assert.ok(readsOf(history.findOldestAbove(head, floor, wanted - 1), wanted) < 200);
   }
   assert.equal(history.findOldestAbove(head, floor, 2047), none);
+});
+
+test('only a store that counts prefixes keeps the lengths of its values', async () => {
+  const sizes: number[] = [];
+  for (const countedPrefixes of [[], [bytes('a')]]) {
+    const { store, put } = await smallStore({ countedPrefixes });
+    put('a');
+    sizes.push(store.memory.indexBytes);
+  }
+  assert.equal(sizes[1]! - sizes[0]!, 8192 * 4);
 });

@@ -34,8 +34,8 @@ export class SlotTable {
   private readonly longs: BigInt64Array[] = [];
   /** Each slot's `recordDigest`. It is stored separately, because the 64-byte records have no space left. */
   private readonly checksums: Int32Array[] = [];
-  /** The length of each slot's latest value. A dead key keeps that of its last put. */
-  private readonly valueLengths: Int32Array[] = [];
+  /** The length of each slot's latest value, for prefix usage. Undefined after a rebuild, unless that is counted. */
+  private valueLengths: Int32Array[] | undefined = [];
   /** The sum of all checksums, modulo 2^32. */
   digest = 0;
   private used = 0;
@@ -50,7 +50,7 @@ export class SlotTable {
     return this.used - this.freeCount;
   }
   get bytes(): number {
-    const sidePages = this.checksums.length + this.valueLengths.length;
+    const sidePages = this.checksums.length + (this.valueLengths?.length ?? 0);
     return PAGE_SLOTS * (this.doubles.length * RECORD_BYTES + sidePages * Int32Array.BYTES_PER_ELEMENT);
   }
 
@@ -71,7 +71,7 @@ export class SlotTable {
         this.ints.push(new Int32Array(memory));
         this.longs.push(new BigInt64Array(memory));
         this.checksums.push(new Int32Array(PAGE_SLOTS));
-        this.valueLengths.push(new Int32Array(PAGE_SLOTS));
+        this.valueLengths?.push(new Int32Array(PAGE_SLOTS));
       }
     }
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;
@@ -138,10 +138,15 @@ export class SlotTable {
   }
 
   valueLength(slot: number): number {
+    assert(this.valueLengths !== undefined, 'value lengths are kept');
     return (this.valueLengths[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] as number;
   }
   setValueLength(slot: number, length: number): void {
+    if (this.valueLengths === undefined) return;
     (this.valueLengths[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] = length;
+  }
+  dropValueLengths(): void {
+    this.valueLengths = undefined;
   }
 
   hasLease(slot: number): boolean {

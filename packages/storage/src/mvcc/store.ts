@@ -142,6 +142,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     await this.finishIndex(options);
     const { countedPrefixes = [] } = options;
     if (countedPrefixes.length > 0) this.txn.prefixUsage = new StorePrefixUsage(this.index, countedPrefixes);
+    else this.index.slots.dropValueLengths();
     this.backend.setBeforeCommit(() => this.writeMeta());
     if (meta.scheduledCompact > meta.finishedCompact) {
       // Resume an interrupted compaction. Scanning the index again finds the remaining revisions.

@@ -4,7 +4,7 @@ import { type Clock, latin1Key, seededRandom } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import { MemoryBackend, type MemoryBackendOptions } from '../../backend/index.ts';
 import { openMvccStore } from '../store.ts';
-import type { LeaseAttacher, MvccOptions, MvccStore, RangeQuery } from '../types.ts';
+import type { LeaseAttacher, MvccOptions, RangeQuery } from '../types.ts';
 
 /** Deferred calls run only in `advance` and `until`, as timers do. */
 export class ManualClock extends FakeClock {
@@ -53,7 +53,7 @@ export function openTestStore(
   clock: ManualClock,
   backend: MemoryBackend,
   options: Partial<MvccOptions> = {},
-): Promise<MvccStore> {
+): ReturnType<typeof openMvccStore> {
   return clock.until(
     openMvccStore({
       backend,
