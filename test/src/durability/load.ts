@@ -46,6 +46,9 @@ async function putAll(
   ledger.acknowledge(write, TxnResponse.decode(answer).header?.revision ?? 0);
 }
 
+/** The store cuts these values into pieces, some in leaves and some in pages of their own. */
+const LARGE = { every: 17, bytes: 10_500 };
+
 async function v3Client(
   channel: GrpcChannel,
   client: number,
@@ -53,7 +56,7 @@ async function v3Client(
   stopped: () => boolean,
 ): Promise<void> {
   for (let turn = 0; !stopped(); turn++) {
-    const value = nextValue();
+    const value = nextValue().padEnd(turn % LARGE.every === 0 ? LARGE.bytes : 0, '.');
     if (turn % 4 === 3) {
       await putAll(channel, [`pair/${client}/a`, `pair/${client}/b`], value, ledger);
     } else {
@@ -142,7 +145,7 @@ async function writeBallast(channel: GrpcChannel, ledger: Ledger): Promise<void>
 }
 
 /** Each value has a page of its own, and there are more holes than lmdb may load of its free list. */
-const FRAGMENTS = { holes: 6000, atOnce: 200, valueBytes: 2100 };
+const FRAGMENTS = { holes: 6000, atOnce: 200, valueBytes: 3000 };
 
 /** Writes about 50 MB, and frees every other page of them. */
 export async function fragmentStore(port: number, ledger: Ledger): Promise<void> {

@@ -32,30 +32,35 @@ function resynced(member: TestMember, times: number): Promise<true> {
   });
 }
 
-test('a member resyncs, whether its start, a read or an applied entry finds the damage', async (t) => {
-  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
-  t.after(() => cluster.dispose());
-  const leader = await cluster.leader();
-  const member = cluster.members.find((one) => one !== leader) as TestMember;
-  await leader.put('account', 'balance=1000');
-  await leader.v2('PUT', '/tree?value=kept');
-  await member.end('SIGTERM');
-  truncateSync(storeFile(member.dataDir), 10_000);
-  cluster.startMember(member, 'new');
-  await resynced(member, 1);
+for (const [place, account] of [
+  ['a value', 'balance=1000'],
+  ['the last piece of a value', 'balance=1000'.padStart(10_500)],
+] as const) {
+  test(`a member resyncs, whether its start, a read or an applied entry finds the damage in ${place}`, async (t) => {
+    const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
+    t.after(() => cluster.dispose());
+    const leader = await cluster.leader();
+    const member = cluster.members.find((one) => one !== leader) as TestMember;
+    await leader.put('account', account);
+    await leader.v2('PUT', '/tree?value=kept');
+    await member.end('SIGTERM');
+    truncateSync(storeFile(member.dataDir), 10_000);
+    cluster.startMember(member, 'new');
+    await resynced(member, 1);
 
-  flipBalance(member);
-  await assert.rejects(member.get('account', { serializable: true }), /corrupt cluster/);
-  await resynced(member, 2);
-  assert.match(leader.log, /alarm raised.*CORRUPT/);
+    flipBalance(member);
+    await assert.rejects(member.get('account', { serializable: true }), /corrupt cluster/);
+    await resynced(member, 2);
+    assert.match(leader.log, /alarm raised.*CORRUPT/);
 
-  flipBalance(member);
-  await leader.call('kv/put', { key: btoa('account'), ignore_value: true }, TIMEOUT_MS);
-  await resynced(member, 3);
-  assert.equal(await member.get('account'), 'balance=1000');
-  await cluster.equalHashes();
-  await cluster.equalV2();
-});
+    flipBalance(member);
+    await leader.call('kv/put', { key: btoa('account'), ignore_value: true }, TIMEOUT_MS);
+    await resynced(member, 3);
+    assert.equal(await member.get('account'), account);
+    await cluster.equalHashes();
+    await cluster.equalV2();
+  });
+}
 
 test('a single member raises CORRUPT, reports unhealthy, and does not start again', async (t) => {
   const cluster = await TestCluster.start({ kinds: ['ours'] });
