@@ -159,6 +159,20 @@ test('a listing that goes in a circle is an error', async (t) => {
   }
 });
 
+test('a listing may have empty pages, but not without end', async (t) => {
+  let [count, nameEvery] = [0, 3];
+  const endpoint = await serve(t, (_, response) => {
+    const keys = ++count % nameEvery === 0 ? `<Key>${count}</Key>` : '';
+    response.end(
+      `<ListBucketResult>${keys}<IsTruncated>${count < 9}</IsTruncated><NextContinuationToken>${count}</NextContinuationToken></ListBucketResult>`,
+    );
+  });
+  const names = async () => (await Array.fromAsync(storeAt(endpoint, { maxEmptyPages: 2 }).list())).flat();
+  assert.deepEqual(await names(), ['3', '6', '9']);
+  [count, nameEvery] = [0, 4];
+  await assert.rejects(names(), /more than 2 empty pages/);
+});
+
 test('no response is read beyond its limit', async (t) => {
   const piece = Buffer.alloc(2 ** 20, 'x');
   let completed = 0;

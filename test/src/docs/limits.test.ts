@@ -63,6 +63,7 @@ test('LIMITS.md states the limits that the code has', () => {
     'Concurrent snapshot': [v3.maxSnapshots],
     'An error, or': [archive.MAX_S3_MESSAGE_BYTES],
     'A page of a listing': [archive.MAX_S3_LISTING_BYTES],
+    'Empty pages': [archive.MAX_EMPTY_LISTING_PAGES],
     'An object of the archive': [archive.MAX_S3_OBJECT_BYTES, archive.MAX_HEAD_BYTES],
     'The witness record': [witness.MAX_WITNESS_OBJECT_BYTES],
     'Request body': [v2.maxFormBytes, v2.maxJsonBytes],

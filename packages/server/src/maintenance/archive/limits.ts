@@ -61,6 +61,8 @@ export const S3_STALL_MS = 30_000;
 export const MAX_S3_MESSAGE_BYTES = 64 * 1024;
 /** A page of 1000 names takes less than 1 MiB. Some servers send longer pages. */
 export const MAX_S3_LISTING_BYTES = 16 * MIB;
+/** A versioned bucket may send an empty page for every 1000 deleted objects, and a year of steady writes deletes 25 million. */
+export const MAX_EMPTY_LISTING_PAGES = 50_000;
 export const MAX_HEAD_BYTES = MIB;
 /** No release has written a larger object: the largest WAL record of 512 MiB, after the other entries of a full log object. */
 export const MAX_S3_OBJECT_BYTES = 528 * MIB;

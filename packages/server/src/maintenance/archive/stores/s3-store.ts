@@ -6,6 +6,7 @@ import type { BufferedResponse } from '@quorate/wire';
 import type { S3Location } from '../../../config/archive-settings.ts';
 import { ArchiveError } from '../archive-error.ts';
 import {
+  MAX_EMPTY_LISTING_PAGES,
   MAX_S3_LISTING_BYTES,
   MAX_S3_OBJECT_BYTES,
   S3_ATTEMPTS,
@@ -28,6 +29,8 @@ export interface RetryPolicy {
 
 export interface S3Options extends HttpOptions {
   readonly retry?: RetryPolicy | undefined;
+  /** Default: `MAX_EMPTY_LISTING_PAGES`. */
+  readonly maxEmptyPages?: number;
 }
 
 export class S3Store implements ObjectStore {
@@ -61,8 +64,15 @@ export class S3Store implements ObjectStore {
     let isOrdered = true;
     // The token and the last name of each page since the last skip, after which such a server starts over.
     const seen = new Set<string>();
-    for (;;) {
+    const { maxEmptyPages = MAX_EMPTY_LISTING_PAGES } = this.#options;
+    for (let emptyPages = 0; ;) {
       const { names, token } = await this.#listPage(url + position);
+      emptyPages = names.length > 0 ? 0 : emptyPages + 1;
+      if (emptyPages > maxEmptyPages)
+        throw new ArchiveError(
+          'UNAVAILABLE',
+          `GET ${url}: the listing has more than ${maxEmptyPages} empty pages in a row; if the bucket is versioned, remove its expired delete markers`,
+        );
       const marks = [`token ${token}`, ...names.slice(-1).map((name) => `name ${name}`)];
       if (token !== undefined && marks.some((mark) => seen.has(mark)))
         throw new ArchiveError(
