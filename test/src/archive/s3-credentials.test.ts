@@ -1,7 +1,10 @@
 // Every source of S3 credentials, against mocks on loopback.
 import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { Agent } from 'node:http';
+import { connect, type TcpNetConnectOpts } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
@@ -82,6 +85,40 @@ test('the first source that is configured supplies the credentials', { skip }, a
       await tokenWith(Object.assign(variables, moreVariables), Object.assign(files, moreFiles)),
       expected,
     );
+});
+
+test("ECS's relative URI is a path on the task's agent", { skip }, async (t) => {
+  const { endpoint, tokenWith } = await mockAws(t);
+  const hosts: unknown[] = [];
+  // The agent's address is fixed, so every connection is made to the mock instead.
+  t.mock.method(Agent.prototype as Agent, 'createConnection', ({ host }: TcpNetConnectOpts) => {
+    hosts.push(host);
+    return connect(Number(new URL(endpoint).port), '127.0.0.1');
+  });
+  const variables = {
+    AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: '/container',
+    AWS_CONTAINER_AUTHORIZATION_TOKEN: 'ecs',
+  };
+  assert.equal(await tokenWith(variables), 'ecs');
+  assert.equal(hosts[0], '169.254.170.2');
+});
+
+test('a profile may use the session of aws sso login', { skip }, async (t) => {
+  const { endpoint, endpoints } = await mockAws(t);
+  const portal = await serve(t, ({ url = '', headers }, response) => {
+    const sessionToken = `${new URL(url, endpoint).searchParams.get('role_name')}-by-${headers['x-amz-sso_bearer_token']}`;
+    const keys = { accessKeyId: 'id', secretAccessKey: 'key', expiration: Date.parse(EXPIRATION) };
+    response.end(JSON.stringify({ roleCredentials: { ...keys, sessionToken } }));
+  });
+  const config = `[default]\nsso_session=work\nsso_account_id=1\nsso_role_name=role\n[sso-session work]\nsso_region=eu-west-1\nsso_start_url=${portal}\n`;
+  const environment = use(t, { ...endpoints, AWS_ENDPOINT_URL_SSO: portal }, { config });
+  const store = storeAt(endpoint, { environment });
+  await assert.rejects(store.get('a'), /the profile default: .*aws sso login/);
+  const cache = join(environment['HOME'] ?? '', '.aws', 'sso', 'cache');
+  mkdirSync(cache, { recursive: true });
+  const file = join(cache, `${createHash('sha1').update('work').digest('hex')}.json`);
+  writeFileSync(file, JSON.stringify({ accessToken: 'login', expiresAt: EXPIRATION }));
+  assert.equal(String(await store.get('a')), 'role-by-login');
 });
 
 test('the instance metadata service is asked only if AWS_EC2_METADATA_DISABLED is false', {
