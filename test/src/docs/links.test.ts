@@ -63,9 +63,15 @@ test('all relative Markdown links resolve', () => {
   );
 });
 
-test('the npm package has the examples to which its manual links', () => {
+test('the npm package has every file to which its manual links', () => {
   const { files } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'));
-  assert.ok(files.includes('docs') && files.includes('examples'));
+  // npm adds these by itself.
+  const shipped = new Set([...files, 'README.md', 'LICENSE']);
+  const isShipped = (path: string): boolean => shipped.has(relative(projectRoot, path).split(/[\\/#]/)[0]);
+  const dead = pagesIn(join(projectRoot, 'docs')).flatMap((page) =>
+    relativeLinksOf(page).filter((link) => !isShipped(join(dirname(page), link))),
+  );
+  assert.deepEqual(dead, []);
 });
 
 test('the headings that the messages of doctor name exist', () => {
