@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
+import { type KeyHistory, readPrefix } from './key-space.ts';
 import { readKeyFile } from './read-key-file.ts';
 
 const HEAP_MIB = 32;
@@ -61,4 +62,13 @@ test('a prefix is refused before it exhausts the heap, also if its values leave 
   const module = new URL('./key-space.js', import.meta.url).href;
   const flags = ['--max-old-space-size=128', '--input-type=module', '-e', script, module];
   assert.match(spawnSync(process.execPath, flags, { encoding: 'utf8' }).stderr, /choose a narrower prefix/);
+});
+
+test("a prefix shares the heap with the file's keys", async () => {
+  const keys = Array.from({ length: 10 }, (_, at) => ({ key: `/${at}`, value: 'x'.repeat(500_000) }));
+  const source = { page: async () => ({ keys, more: false }) } as unknown as KeyHistory;
+  const heapBytes = 32 << 20;
+  assert.equal((await readPrefix(source, '/', 1, { heapBytes })).keys.size, keys.length);
+  const held = new Map(keys.map(({ key, value }) => [key, value]));
+  await assert.rejects(readPrefix(source, '/', 1, { heapBytes, held }), /do not fit in a heap of 32 MiB/);
 });

@@ -132,6 +132,8 @@ export interface ReadOptions {
   readonly keeps?: (key: Bytes) => boolean;
   /** The size of the JavaScript heap. Default: unlimited. */
   readonly heapBytes?: number;
+  /** Keys and values that the caller already holds in that heap. */
+  readonly held?: ReadonlyMap<Bytes, Bytes>;
 }
 
 /** @param revision 0 reads the newest state */
@@ -139,11 +141,12 @@ export async function readPrefix(
   source: KeyHistory,
   prefix: Bytes,
   revision = 0,
-  { keeps = () => true, heapBytes }: ReadOptions = {},
+  { keeps = () => true, heapBytes, held }: ReadOptions = {},
 ): Promise<PrefixState> {
   const keys = new Map<Bytes, StoredKey>();
   const cursor = new PrefixCursor(source, prefix, revision);
   const hold = heapGuard(heapBytes);
+  for (const entry of held ?? []) hold(...entry);
   for (let stored = await cursor.next(); stored !== undefined; stored = await cursor.next()) {
     if (!keeps(stored.key)) continue;
     hold(stored.key, stored.value);

@@ -54,7 +54,7 @@ export async function applyFile(invocation: Invocation): Promise<void> {
   const space = await openKeySpace(context);
   const keeps = (key: string): boolean => prune || file.values.has(key);
   const current = await context.call(
-    readPrefix(space, file.prefix, 0, { keeps, heapBytes: oldGenerationLimitBytes() }),
+    readPrefix(space, file.prefix, 0, { keeps, heapBytes: oldGenerationLimitBytes(), held: file.values }),
   );
   await reviewAndCommit(space, planApply(file, current, { prune }), context.flags);
 }
