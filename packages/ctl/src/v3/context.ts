@@ -10,7 +10,7 @@ import { endpointsOf, openClient, tlsOf } from './client-factory.ts';
 import { credentialsOf, type UserAndPassword } from './credentials.ts';
 import { explainError } from './explain-error.ts';
 import { applyEnvironment, globalFlags } from './global-flags.ts';
-import { createPrinter } from './print/create.ts';
+import { batched, createPrinter } from './print/create.ts';
 import type { Printer } from './print/printer.ts';
 
 export class CommandContext {
@@ -30,10 +30,12 @@ export class CommandContext {
     this.apiIsDefault = invocation.apiIsDefault ?? true;
     applyEnvironment(this.flags, globalFlags, process.env);
     const format = this.flags.string('write-out');
-    this.printer = createPrinter(
-      ownFormats.includes(format) ? 'simple' : format,
-      this.flags.bool('hex'),
-      this.flags.string('output-version'),
+    this.printer = batched(
+      createPrinter(
+        ownFormats.includes(format) ? 'simple' : format,
+        this.flags.bool('hex'),
+        this.flags.string('output-version'),
+      ),
     );
   }
 

@@ -29,23 +29,19 @@ export async function get(invocation: Invocation): Promise<void> {
   const client = await context.client();
   if (flags.bool('stream'))
     await context.call(printChunks(client.kv.rangeStream(request, context.limited), printer));
-  else printRange(await context.call(client.kv.range(request, context.limited)), printer);
+  else printer.get(await context.call(client.kv.range(request, context.limited)));
   await noteV2Key(invocation, context);
-}
-
-function printRange(response: RangeResponse, printer: Printer): void {
-  stdout.batch(() => printer.get(response));
 }
 
 /** The simple format prints each chunk as it arrives. The others need the header, which comes last. */
 async function printChunks(chunks: AsyncIterable<RangeResponse>, printer: Printer): Promise<void> {
   const kept: RangeResponse[] = [];
   for await (const chunk of chunks) {
-    if (printer.simple) printRange(chunk, printer);
+    if (printer.simple) printer.get(chunk);
     else kept.push(chunk);
   }
   const last = kept.at(-1);
-  if (last !== undefined) printRange({ ...last, kvs: kept.flatMap(({ kvs }) => kvs) }, printer);
+  if (last !== undefined) printer.get({ ...last, kvs: kept.flatMap(({ kvs }) => kvs) });
 }
 
 export async function put(invocation: Invocation): Promise<void> {
@@ -63,7 +59,7 @@ export async function del(invocation: Invocation): Promise<void> {
   const client = await context.client();
   if (invocation.args.length === 2 && !invocation.flags.bool('range')) await warnOfRange(invocation.args);
   const response = await context.call(client.kv.deleteRange(request, context.limited));
-  stdout.batch(() => context.printer.del(response));
+  context.printer.del(response);
 }
 
 /** Warns and pauses, because `del a b` looks like the deletion of two keys but deletes a range. Scripts are not delayed. */

@@ -57,14 +57,14 @@ export async function leaseTimeToLive(invocation: Invocation): Promise<void> {
   const keys = invocation.flags.bool('keys');
   const client = await context.client();
   const response = await context.call(client.lease.timeToLive(id, keys), ExitCode.BadConnection);
-  stdout.batch(() => context.printer.timeToLive(response, keys));
+  context.printer.timeToLive(response, keys);
 }
 
 export async function leaseList(invocation: Invocation): Promise<void> {
   const context = new CommandContext(invocation);
   const client = await context.client();
   const response = await context.call(client.lease.list(), ExitCode.BadConnection);
-  stdout.batch(() => context.printer.leases(response));
+  context.printer.leases(response);
 }
 
 export async function leaseKeepAlive(invocation: Invocation): Promise<void> {

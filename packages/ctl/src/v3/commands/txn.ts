@@ -34,7 +34,7 @@ export async function txn(invocation: Invocation): Promise<void> {
   const failure = await readPart(reader, parseRequest, isatty(0) ? undefined : parseLastRequest);
   reader.close();
   const response = await context.call(client.kv.txn(TxnRequest.create({ compare, success, failure })));
-  stdout.batch(() => context.printer.txn(response));
+  context.printer.txn(response);
 }
 
 /** Reads lines up to an empty one. Without `atEnd`, input that ends first is refused, because it may have been truncated. */

@@ -116,7 +116,7 @@ function show(printer: Printer, response: WatchResponse): void {
   if (!response.canceled && response.events.length === 0 && response.header !== undefined) {
     stdout.write(`progress notify: ${response.header.revision}\n`);
   }
-  stdout.batch(() => printer.watch(response));
+  printer.watch(response);
 }
 
 function execute(command: readonly string[], event: Event, response: WatchResponse): void {

@@ -2,6 +2,7 @@
 import type { KeyValue } from '@quorate/proto';
 import { badArgs } from '../../cli/exit.ts';
 import type { Flags } from '../../cli/flag-set.ts';
+import { batched } from './create.ts';
 import type { Printer } from './printer.ts';
 import { SimplePrinter } from './simple.ts';
 
@@ -23,5 +24,5 @@ export async function decodingPrinter(printer: Printer, flags: Flags): Promise<P
       decoded ? Buffer.from(decoded.text) : value,
     ]);
   };
-  return decoding;
+  return batched(decoding);
 }
