@@ -6,8 +6,8 @@ import {
   type EtcdSnapshotStatus,
   etcdSnapshotStatus,
   isStoreFile,
-  LiveKeys,
   readEtcdSnapshot,
+  StoredKeys,
   storageVersionKey,
 } from '@quorate/storage';
 import { localAdvice } from '../cli/advice.ts';
@@ -37,12 +37,12 @@ export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; 
   }
   const snapshot = readEtcdSnapshot(nodeDisk, path);
   try {
-    const live = new LiveKeys();
+    const live = new StoredKeys();
     const steps = etcdSnapshotStatus(snapshot, (run) => live.add(run));
     let step = steps.next();
     while (step.done !== true) step = steps.next();
     return {
-      status: { ...step.value, totalKey: live.count },
+      status: { ...step.value, totalKey: live.countLive() },
       version: snapshot.get('meta', storageVersionKey)?.toString() ?? '',
     };
   } finally {

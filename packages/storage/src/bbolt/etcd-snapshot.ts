@@ -83,7 +83,6 @@ export interface EtcdSnapshot {
    * none.
    */
   readonly hasHash: boolean;
-  readonly databaseBytes: number;
   /** Entries of a bucket in order; nothing if there is no such bucket. @throws BboltError CORRUPT */
   entries(bucket: EtcdBucket): Generator<readonly [Buffer, Buffer], void, void>;
   /** The same entries in runs, which stay valid. */
@@ -118,7 +117,6 @@ export function readEtcdSnapshot(
     return {
       file,
       hasHash,
-      databaseBytes,
       *entries(bucket) {
         for (const run of runs(bucket)) yield* entriesOf(run);
       },
@@ -163,7 +161,7 @@ export interface EtcdSnapshotStatus {
   readonly hash: number;
   /** Newest revision in the key bucket; 0 if there is none. */
   readonly revision: number;
-  /** Entries in all buckets, which etcd 3.4 prints. Later releases print the count of `LiveKeys`. */
+  /** Entries in all buckets, which etcd 3.4 prints. Later releases print the live keys of `StoredKeys`. */
   readonly totalKey: number;
   readonly totalSize: number;
 }

@@ -2,14 +2,16 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { seededRandom, withProbes } from '@quorate/base';
+import { seededRandom } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
-import { bucketNames } from '../backend/types.ts';
+import { encodeRevisionKey } from '../backend/revision-key.ts';
+import { type BucketName, bucketNames } from '../backend/types.ts';
 import { etcdSnapshotStatus, readEtcdSnapshot, writeEtcdSnapshot } from '../bbolt/index.ts';
+import { encodeKeyValue } from '../mvcc/key-value.ts';
 import { bytes } from '../mvcc/testing/fixtures.ts';
 import { smallStore } from '../mvcc/testing/small-store.ts';
-import { hashStored, LiveKeys } from './index.ts';
+import { hashStored, StoredKeys } from './index.ts';
 
 test("a file's hash at each revision, and its number of keys, are those of the store that it came from", async (t) => {
   const path = join(testDirectory(t), 'snapshot');
@@ -34,21 +36,44 @@ test("a file's hash at each revision, and its number of keys, are those of the s
     );
     writeFileSync(path, Buffer.concat([...plan.chunks()]));
     const file = readEtcdSnapshot(nodeDisk, path);
-    const probes = { limits: { indexPortionRecords: 1 + seed }, marks: new Set<string>() };
-    const hash = (asked: number) => withProbes(probes, () => hashStored(file.runs, asked));
     for (let asked = 0; asked <= store.revision + 1; asked++) {
       const expected = clock.until(store.hashByRevision(asked));
       assert.deepEqual(
-        await Promise.try(hash, asked).catch((error) => error.kind),
+        await Promise.try(hashStored, file.runs, asked).catch((error) => error.kind),
         await expected.catch((error) => error.kind),
         `seed ${seed}, revision ${asked}`,
       );
     }
-    const live = new LiveKeys();
+    const live = new StoredKeys();
     for (const _ of etcdSnapshotStatus(file, (run) => live.add(run)));
-    assert.equal(live.count, store.keyCount);
+    assert.equal(live.countLive(), store.keyCount);
     file.close();
     if (compaction) await clock.until(compaction);
     store.close();
   }
+});
+
+/** Hashes a store that has these records. */
+function hashOf(buckets: Partial<Record<BucketName, [Uint8Array, Uint8Array][]>>): number {
+  const runOf = ([key, value]: [Uint8Array, Uint8Array]) => ({
+    count: 1,
+    sizes: Uint32Array.of(key.length, value.length),
+    bytes: Buffer.concat([key, value]),
+  });
+  return hashStored((name) => buckets[name]?.map(runOf) ?? [], 0).hash;
+}
+
+test('a damaged compaction mark is reported as damage', () => {
+  for (const name of ['finishedCompactRev', 'scheduledCompactRev'])
+    for (const mark of [Buffer.alloc(17), encodeRevisionKey(2, 0, false).subarray(1)])
+      assert.throws(() => hashOf({ meta: [[bytes(name), mark]] }), { name: 'BboltError', code: 'CORRUPT' });
+});
+
+test('a key that is created twice is one key, as it is in a member', () => {
+  const created = (main: number): [Uint8Array, Uint8Array] => [
+    encodeRevisionKey(main, 0, false),
+    encodeKeyValue(bytes('key'), main, main, 1, bytes('value'), 0n),
+  ];
+  const meta: [Uint8Array, Uint8Array][] = [[bytes('finishedCompactRev'), encodeRevisionKey(2, 0, false)]];
+  assert.equal(hashOf({ meta, key: [created(2), created(3)] }), hashOf({ meta, key: [created(3)] }));
 });

@@ -2,13 +2,13 @@
 import { type IndexPortion, IndexPortionWriter } from '../backend/index-portion.ts';
 import { indexPortionRecords } from '../backend/limits.ts';
 import { readPosition, type StorePosition } from '../interchange/position.ts';
-import { RevisionOrder } from '../interchange/revision-order.ts';
+import { RevisionChecker } from '../interchange/revision-checker.ts';
 import type { RecordVisitor } from './checker.ts';
 import { PageError } from './errors.ts';
 
 export class StoreRecords {
   readonly #tell: (portion: IndexPortion) => void;
-  readonly #order = new RevisionOrder();
+  readonly #checker = new RevisionChecker((damage) => new PageError(damage), this.#add.bind(this));
   readonly #meta = new Map<string, Uint8Array>();
   /** Portions that the receiver has returned for reuse. */
   readonly #spare: IndexPortion[] = [];
@@ -32,10 +32,13 @@ export class StoreRecords {
 
   /** For a PageChecker. @throws PageError when a revision is out of order, or has no key-value */
   readonly visit: RecordVisitor = (bucket, page, keyStart, keyEnd, bytes, start, end) => {
-    if (bucket === 'key') this.#revision(page, keyStart, keyEnd, bytes, start, end);
-    else if (bucket === 'meta') {
+    if (bucket === 'meta')
       this.#meta.set(page.toString('latin1', keyStart, keyEnd), Buffer.from(bytes.subarray(start, end)));
-    }
+    if (bucket !== 'key') return;
+    this.#checker.check(page, keyStart, keyEnd, bytes, start, end);
+    if (this.#portion?.isFull !== true) return;
+    this.#tell(this.#portion.finish());
+    this.#portion = undefined;
   };
 
   /** Call after the last record. @returns the store's position */
@@ -44,20 +47,10 @@ export class StoreRecords {
     return readPosition((key) => this.#meta.get(Buffer.from(key).toString('latin1')));
   }
 
-  #revision(page: Buffer, keyStart: number, keyEnd: number, bytes: Buffer, start: number, end: number): void {
-    const order = this.#order;
-    const wrong = order.take(page, keyStart, keyEnd);
-    if (wrong !== undefined) throw new PageError(wrong);
+  #add(bytes: Uint8Array, start: number, end: number): void {
+    const { main, sub, tombstone } = this.#checker.order;
     this.#portion ??= new IndexPortionWriter(indexPortionRecords, this.#spare.pop());
-    try {
-      this.#portion.add(order.main, order.sub, order.tombstone, bytes, start, end);
-    } catch (error) {
-      const what = order.tombstone ? 'tombstone' : 'key-value';
-      throw new PageError(`${what} of revision ${order.main}.${order.sub}: ${(error as Error).message}`);
-    }
+    this.#portion.add(main, sub, tombstone, bytes, start, end);
     this.#revisions++;
-    if (!this.#portion.isFull) return;
-    this.#tell(this.#portion.finish());
-    this.#portion = undefined;
   }
 }
