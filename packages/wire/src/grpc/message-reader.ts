@@ -243,7 +243,10 @@ export class MessageReader {
     let content = this.#content as Buffer;
     const needed = this.#contentBytes + end - start;
     if (needed > content.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.min(this.#size, needed * GROWTH_FACTOR));
+      // The steps are counted back from the message's size, so that all of them together copy only a third of it.
+      let capacity = this.#size;
+      while (capacity > needed * GROWTH_FACTOR) capacity = Math.ceil(capacity / GROWTH_FACTOR);
+      const grown = Buffer.allocUnsafeSlow(capacity);
       content.copy(grown, 0, 0, this.#contentBytes);
       this.#content = grown;
       this.#owner.onHeld(grown.length - content.length);
