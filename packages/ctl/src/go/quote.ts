@@ -14,7 +14,6 @@ const ESCAPES: Readonly<Record<number, string>> = {
 };
 
 const NOT_PLAIN_ASCII = /[^ !#-[\]-~]/gu;
-const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 
 /** %q of a string or of bytes. */
 export function quote(value: string | Uint8Array): string {
@@ -27,7 +26,8 @@ function escaped(char: string): string {
   const named = ESCAPES[code];
   if (named !== undefined) return named;
   if (code >= 0xdc80 && code <= 0xdcff) return `\\x${(code - 0xdc00).toString(16)}`;
-  if (PRINTABLE.test(char)) return char;
+  // As a constant, this pattern would cost every command a millisecond.
+  if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(char)) return char;
   if (code < 0x20 || code === 0x7f) return `\\x${code.toString(16).padStart(2, '0')}`;
   if (code < 0x10000) return `\\u${code.toString(16).padStart(4, '0')}`;
   return `\\U${code.toString(16).padStart(8, '0')}`;

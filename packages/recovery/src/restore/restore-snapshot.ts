@@ -15,7 +15,6 @@ import {
 } from '@quorate/storage';
 import { restoreV2 } from '@quorate/v2store';
 import { BUMP_STEP } from '../archive/bump.ts';
-import { finishRescue } from './finish-rescue.ts';
 import type { SourceOptions } from './restore-source.ts';
 import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
@@ -36,6 +35,8 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   const source = openRestoreSource(path, options);
   try {
     if (source.isUnfinished()) {
+      // It needs much of a member's code, which other restores should not load.
+      const { finishRescue } = await import('./finish-rescue.ts');
       return await finishRescue(path, { ...options, near: dataDir }, async (finished, workspace) => {
         const file = workspace.path('snapshot.db');
         await workspace.write(file, 'Exporting', finished.chunks(), finished.totalBytes);

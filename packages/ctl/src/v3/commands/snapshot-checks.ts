@@ -41,8 +41,8 @@ export async function confirmCurrent(context: CommandContext): Promise<void> {
 
 /** Whether the member is Go etcd, whose snapshots omit the v2 store, and serves v2 keys or has v2 authentication. */
 export async function omitsV2Keys(context: CommandContext): Promise<boolean> {
-  const metrics = await getPage(context, '/metrics');
-  if (metrics?.status !== 200 || isQuorate({ metrics: new Metrics(metrics.text) })) return false;
   const root = await getPage(context, '/v2/keys/');
-  return root?.status === 401 || (root?.status === 200 && root.text.includes('"nodes":['));
+  if (root?.status !== 401 && !(root?.status === 200 && root.text.includes('"nodes":['))) return false;
+  const metrics = await getPage(context, '/metrics');
+  return metrics?.status === 200 && !isQuorate({ metrics: new Metrics(metrics.text) });
 }

@@ -7,12 +7,11 @@ import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { renameDurablyAsync, writeFileDurablyAsync } from '@quorate/host';
 import type { SnapshotResponse } from '@quorate/proto';
-import { finishRescue, missingV2Text, v2BackupOf, writeSnapshotFile } from '@quorate/recovery';
+import { missingV2Text, v2BackupOf } from '@quorate/recovery';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { Progress } from '../../cli/progress.ts';
-import { terminal } from '../../etcdutl/terminal.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
 import { CommandContext } from '../context.ts';
 import { v2Credentials } from '../credentials.ts';
@@ -77,23 +76,6 @@ async function* verified(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
   }
 }
 
-/** Applies the log entries that a member without its files has sent. If that fails, the download is kept: it may be the last copy. */
-async function finish(partial: string, path: string): Promise<void> {
-  const observer = { ...terminal, info: () => {} };
-  try {
-    await finishRescue(partial, { observer, near: path, skipDamagedRevisions: false }, (finished) =>
-      writeSnapshotFile(partial, finished, observer),
-    );
-  } catch (cause) {
-    const kept = `${path}.unfinished`;
-    await renameDurablyAsync(partial, kept, { allowUnsyncedDirectory: true });
-    throw new Error(
-      `the member's data is in ${kept}, for "etcdutl snapshot restore", but ${(cause as Error).message}`,
-      { cause },
-    );
-  }
-}
-
 async function save(
   context: CommandContext,
   path: string,
@@ -111,7 +93,7 @@ async function save(
   };
   const verify = async (partial: string): Promise<void> => {
     progress.clear();
-    if (isRescue) await finish(partial, path);
+    if (isRescue) await (await import('./snapshot-rescue.ts')).finishDownload(partial, path);
     const v2 = v2BackupOf(partial);
     if (v2 === 'withheld') {
       if (!isRescue) throw new Error(missingV2Text.withheld);
