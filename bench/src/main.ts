@@ -151,7 +151,7 @@ function opponentOf({ id, baseline }: Section): (Side & { readonly goVersion?: s
 
 /** The systems run each workload back to back, and take turns to go first. */
 async function measureRound(
-  { workloads }: Section,
+  workloads: readonly AnyWorkload[],
   sides: readonly Side[],
   round: number,
 ): Promise<Series[]> {
@@ -221,7 +221,8 @@ async function runSection(section: Section): Promise<void> {
   const stealPercent: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const steal = measureSteal();
-    series = joinSeries([...series, ...(await measureRound(section, sides, roundsOf(stored) + round))]);
+    const due = workloads.filter(({ isOncePerRun }) => isOncePerRun !== true || round === 0);
+    series = joinSeries([...series, ...(await measureRound(due, sides, roundsOf(stored) + round))]);
     stealPercent.push(steal());
     if (stored === undefined) continue;
     saveResult(id, pool(stored, { ...stored, stealPercent, series }) as SectionResult);

@@ -15,6 +15,8 @@ interface WorkloadBase extends Setup {
   readonly name: string;
   /** The description in the results. */
   readonly what: string;
+  /** It takes so long that a run measures it only in its first round. */
+  readonly isOncePerRun?: boolean;
 }
 
 /** Each round gets a new member. */

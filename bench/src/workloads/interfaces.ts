@@ -52,6 +52,7 @@ export const interfaces: readonly Workload[] = inputs.map((input) => {
   return {
     name,
     what: describeInput(input),
+    isOncePerRun: input.id === 'tenfold',
     run: (server, seconds) => measure(name, input, server, seconds),
   };
 });
