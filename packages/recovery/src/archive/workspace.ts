@@ -136,12 +136,14 @@ export class Workspace {
   /** Loads a snapshot file, without checking its hash. The workspace must have no store. */
   async loadFile(file: string, base: Parameters<typeof openReplayState>[0]): Promise<LoadedState> {
     const snapshot = readEtcdSnapshot(nodeDisk, file, { skipHash: true });
-    await loadStore(snapshot, this.storeDirectory, this.observer).finally(() => snapshot.close());
+    await loadStore(snapshot, this.storeDirectory, this.observer, { isScratch: true }).finally(() => snapshot.close());
     // A failed commit also fails the next forceCommit, which reports it.
     const backend = new LmdbBackend({
       directory: this.storeDirectory,
       clock: systemClock,
       unsafeNoSync: true,
+      // This process has just written it from records that it checked, and an export verifies each checksum.
+      isVerified: true,
       onError: () => {},
     });
     this.#backend = backend;

@@ -17,10 +17,10 @@ export async function loadStore(
   snapshot: EtcdSnapshot,
   directory: string,
   observer: Observer,
-  options: LoadOptions = {},
+  options: LoadOptions & { readonly isScratch?: boolean } = {},
   adjust: (builder: StoreBuilder, loaded: LoadedFile) => void = () => {},
 ): Promise<LoadedFile> {
-  const builder = new StoreBuilder(directory);
+  const builder = new StoreBuilder(directory, undefined, options);
   const progress = observer.progress('Loading snapshot', 'records');
   try {
     const steps = loadStoreFile(snapshot, builder, options);

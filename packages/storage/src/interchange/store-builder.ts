@@ -21,14 +21,20 @@ interface Waiting {
 export class StoreBuilder {
   readonly #directory: string;
   readonly #environment: LmdbEnvironment;
+  readonly #isScratch: boolean;
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
 
-  /** Makes the directory, which must not exist. @throws file system and LMDB errors */
-  constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
+  /**
+   * Makes the directory, which must not exist.
+   * @param isScratch nothing reads the store after a crash, so it is never synced
+   * @throws file system and LMDB errors
+   */
+  constructor(directory: string, mapSizeBytes = defaultMapSizeBytes, { isScratch = false } = {}) {
     mkdirSync(directory, { mode: 0o700 });
     this.#directory = directory;
-    this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
+    this.#environment = new LmdbEnvironment(directory, mapSizeBytes, { unsafeNoSync: isScratch });
+    this.#isScratch = isScratch;
   }
 
   /** Adds a record whose key is the greatest of its bucket so far. The bytes must stay as they are. */
@@ -50,6 +56,7 @@ export class StoreBuilder {
   async finish(): Promise<void> {
     this.#flush();
     await this.#environment.close();
+    if (this.#isScratch) return;
     syncFile(nodeDisk, join(this.#directory, dataFileName));
     nodeDisk.syncDirectory(this.#directory);
     nodeDisk.syncDirectory(dirname(this.#directory));
