@@ -136,7 +136,9 @@ export class Workspace {
   /** Loads a snapshot file, without checking its hash. The workspace must have no store. */
   async loadFile(file: string, base: Parameters<typeof openReplayState>[0]): Promise<LoadedState> {
     const snapshot = readEtcdSnapshot(nodeDisk, file, { skipHash: true });
-    await loadStore(snapshot, this.storeDirectory, this.observer, { isScratch: true }).finally(() => snapshot.close());
+    await loadStore(snapshot, this.storeDirectory, this.observer, { isScratch: true }).finally(() =>
+      snapshot.close(),
+    );
     // A failed commit also fails the next forceCommit, which reports it.
     const backend = new LmdbBackend({
       directory: this.storeDirectory,
