@@ -145,6 +145,8 @@ export interface HttpRequest {
   readonly url?: string | undefined;
   /** Lower-case names; list headers joined as node:http does. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  /** Names and values in turn, as they were sent. Only with HTTP/1.1. */
+  readonly rawHeaders?: readonly string[];
   readonly httpVersion: string;
   /** The budget to which a reader charges the body bytes that it buffers. The server sets it before it calls the handler. */
   memory?: RequestMemory | undefined;

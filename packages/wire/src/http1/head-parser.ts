@@ -6,6 +6,8 @@ import { USUAL_HEAD_BYTES } from '../limits.ts';
 export interface Http1Head {
   readonly method: string;
   readonly url: string;
+  /** The header lines as they were sent, each with its line end. */
+  readonly lines: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly contentLength: number;
   /** The client asked to close the connection after the response. */
@@ -62,7 +64,8 @@ export class HeadParser {
     const part = this.#last !== undefined && this.#last.text === rest ? this.#last : parseHeaders(rest);
     if (part === undefined) return 'unusual';
     this.#last = text.length > USUAL_HEAD_BYTES ? undefined : part;
-    return { method, url, headers: part.headers, contentLength: part.contentLength, close: part.close };
+    const { text: lines, headers, contentLength, close } = part;
+    return { method, url, lines, headers, contentLength, close };
   }
 }
 

@@ -30,6 +30,7 @@ export class Http1Request extends EventEmitter implements HttpRequest {
   readonly httpVersion = '1.1';
   readonly socket: Socket;
   memory: HttpRequest['memory'] = undefined;
+  readonly #lines: string;
   readonly #exchange: Exchange;
   #chunks: Buffer[] = [];
   #heldBytes = 0;
@@ -46,7 +47,15 @@ export class Http1Request extends EventEmitter implements HttpRequest {
     this.method = head.method;
     this.url = head.url;
     this.headers = head.headers;
+    this.#lines = head.lines;
     this.socket = exchange.socket;
+  }
+
+  get rawHeaders(): string[] {
+    return [...this.#lines.matchAll(/([^:]+):([^\r]*)\r\n/g)].flatMap(([, name, value]) => [
+      name!,
+      value!.trim(),
+    ]);
   }
 
   /** The buffered body bytes that the handler has not read. */

@@ -1,5 +1,6 @@
 // Which hosts, origins and clients the guard lets through.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { request as requestHttp } from 'node:http';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
@@ -9,7 +10,7 @@ import { testDirectory } from '@quorate/base/testing';
 import { createServer, type HttpRequest, type HttpResponse, type WireServer } from '@quorate/wire';
 import { testKeyPair } from '../../lifecycle/tls/testing/key-pair.ts';
 import { isBrowser } from './browsers.ts';
-import { createGuard, createUpgradeGuard, type GuardOptions } from './http-guard.ts';
+import { createGuard, createUpgradeGuard, type GuardOptions, guardPeerPort } from './http-guard.ts';
 
 let server: WireServer;
 let plainPort = 0;
@@ -180,7 +181,26 @@ test('only browsers are refused under another name', () => {
   };
   for (const [name, headers] of Object.entries(browsers))
     assert.equal(decide(DEFAULTS, 'GET', { ...headers, host }), '421', name);
-  assert.ok(isBrowser({ ...clients.node, 'sec-fetch-site': 'same-origin' }));
+  assert.ok(isBrowser({ headers: { ...clients.node, 'sec-fetch-site': 'same-origin' } }));
+});
+
+test("Node.js's fetch is no browser, although it sends no Sec-Fetch-Mode outside loopback", async (t) => {
+  const peer = createServer({ http: guardPeerPort((_request, response) => void response.end('in')) });
+  t.after(() => peer.destroy());
+  const { port } = await peer.listen({ host: '127.0.0.1', port: 0 });
+  // fetch does not take this spelling for a loopback address.
+  const url = `http://[::ffff:127.0.0.1]:${port}/`;
+  const streamed = { method: 'POST', body: new Blob(['x']).stream(), duplex: 'half' } as RequestInit;
+  for (const init of [{}, { headers: { 'user-agent': 'app' } }, { method: 'PUT', body: 'x' }, streamed, {}])
+    assert.equal(await (await fetch(url, init)).text(), 'in');
+
+  // A page can send the same values, but not under the same spelling of the names that it may not set.
+  const headers = { 'User-Agent': 'node', 'Accept-Language': '*', 'Accept-Encoding': 'gzip, deflate' };
+  const [response] = await once(requestHttp({ host: '127.0.0.1', port, headers }).end(), 'response');
+  assert.equal(response.resume().statusCode, 403);
+  // A proxy changes the spelling, but a browser's write would have an Origin.
+  const proxied = { host: 'etcd:2379', 'user-agent': 'node', 'accept-language': '*' };
+  assert.deepEqual([decide(DEFAULTS, 'POST', proxied), decide(DEFAULTS, 'GET', proxied)], ['200', '421']);
 });
 
 test('the console works behind a reverse proxy that ends TLS or is on localhost, whichever Host that sends', () => {

@@ -72,7 +72,8 @@ function isMemberOrigin(origin: string, memberUrls: readonly string[]): boolean 
 function pageCheck(options: GuardOptions, cure: (origin: string) => string, memberUrls?: MemberUrls): Check {
   if (!restrictsOrigins(options)) return () => undefined;
   const isOwnHost = ownHostCheck(options);
-  return ({ headers, socket }) => {
+  return (request) => {
+    const { headers, socket } = request;
     const { host } = headers;
     const origin = headers['origin']?.toString();
     // A reverse proxy may replace the Host header, but passes on the browser's own verdict, which a page cannot set.
@@ -86,7 +87,7 @@ function pageCheck(options: GuardOptions, cure: (origin: string) => string, memb
     // With TLS, the browser has verified the name against the certificate. It sends Sec-Fetch-Site only with TLS or to loopback
     // (Fetch Metadata, "potentially trustworthy URL"), so that header also shows TLS that has ended at a proxy.
     const isNameVerified = socket.encrypted === true || site !== undefined;
-    if (isNameVerified || !isBrowser(headers) || isOwnHost(hostName(host))) return undefined;
+    if (isNameVerified || !isBrowser(request) || isOwnHost(hostName(host))) return undefined;
     return {
       status: 421,
       reason: `a browser may not use the host name "${hostName(host)}", which could be DNS rebinding; use an IP address or localhost, or ${cure(origin ?? `http://${host}`)}`,
@@ -185,7 +186,7 @@ export function guardService(urls: Urls, handler: HttpHandler): HttpHandler {
 export function guardPeerPort(handler: HttpHandler): HttpHandler {
   const refusal: Refusal = { status: 403, reason: 'the peer port does not serve browsers; use a client URL' };
   return guarded(
-    ({ headers }) => (headers['origin'] !== undefined || isBrowser(headers) ? refusal : undefined),
+    (request) => (request.headers['origin'] !== undefined || isBrowser(request) ? refusal : undefined),
     handler,
   );
 }
