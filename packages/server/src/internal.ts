@@ -12,10 +12,15 @@ export { lackingFlags } from './config/shared-flags.ts';
 export { parseListenUrl } from './config/url-settings.ts';
 export { parseWitnessUrl } from './config/witness-url.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
-export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';
+export {
+  foundingOrigin,
+  type MemberOrigin,
+  type RosterChange,
+  type Standing,
+  UnusableData,
+} from './contracts/healing.ts';
 export type { ApplyResult, RaftOp, V2Result } from './contracts/member-api.ts';
 export type { LogPosition, PeerReport } from './contracts/peer-report.ts';
-export type { ClusterInquirer, RemoteCluster, RemoteVersions } from './contracts/remote-cluster.ts';
 export type { PeerReceiver, PeerSoftware, PeerTransport, TransportCluster } from './contracts/transport.ts';
 export type { StoredObject, WitnessStore } from './contracts/witness-store.ts';
 export { copyMember } from './datadir/copy-member.ts';
@@ -42,15 +47,15 @@ export { startAdjustedMember } from './embed/start-member.ts';
 export { forcesNewCluster, recordForce } from './lifecycle/bootstrap/forgotten-force.ts';
 export { openHistory } from './lifecycle/bootstrap/open-history.ts';
 export { openReplayState, type ReplayState } from './lifecycle/bootstrap/replay-state.ts';
+export type { RunningPeer } from './lifecycle/decision/observation.ts';
 export { RunningInstance } from './lifecycle/instance/instance.ts';
 export { listenAll } from './lifecycle/instance/listeners.ts';
 export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';
 export { createShared } from './lifecycle/instance/shared.ts';
 export { archivedMember } from './lifecycle/instance/start-archive.ts';
-export type { RunningPeer } from './lifecycle/join/observation.ts';
+export { findPlace, RESTART } from './lifecycle/join/find-place.ts';
 export { SurveyRoute } from './lifecycle/join/survey-route.ts';
 export type { HealNetwork, Reception, Seeds } from './lifecycle/parts.ts';
-export { checkFirstStart } from './lifecycle/recover/first-start.ts';
 export {
   type RecoverOptions,
   type Recovery,

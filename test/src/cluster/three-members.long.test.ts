@@ -145,7 +145,7 @@ test('a member whose data is lost is not taken for a new one, and can be replace
     'existing',
   ]);
   await third.ended();
-  assert.match(third.log, /member count is unequal/);
+  assert.match(third.log, /has been started before, and only 1 of the 2 required peers confirmed/);
   await eventually('the removal', 10_000, async () => {
     await first.call('cluster/member/remove', { ID: id });
     return true;

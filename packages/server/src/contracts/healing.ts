@@ -1,4 +1,4 @@
-// What --self-heal asks of the other members, and what it passes to the local member when it starts it.
+// What a starting process asks of the other members, and what it passes to the local member when it starts it.
 
 import { FatalError } from '@quorate/base';
 import type { FoundedCluster, History } from '@quorate/storage';
@@ -14,6 +14,19 @@ export interface SilentStanding {
   readonly reason: string;
   /** `refused`: nothing listens there. `responded`: a process is starting there. Undefined: nothing is known. */
   readonly sign?: 'refused' | 'responded' | undefined;
+  /** A member that is stopping or damaged, or refuses the caller's certificate, still lists its cluster. */
+  readonly roster?: Roster | undefined;
+}
+
+/** A cluster as one of its members lists it. */
+export interface Roster {
+  readonly clusterId: bigint;
+  readonly members: readonly ClusterMember[];
+}
+
+export function rosterIn(standing: Standing | undefined): Roster | undefined {
+  if (standing?.kind === 'member') return standing;
+  return standing?.kind === 'silent' ? standing.roster : undefined;
 }
 
 /** The log position of a surviving member when `etcdutl recover` started a new history from its data. */
@@ -48,10 +61,10 @@ export interface WaitingStanding {
   readonly keepsWritesBeyond?: string;
 }
 
-export interface MemberStanding {
+export interface MemberStanding extends Roster {
   readonly kind: 'member';
-  readonly clusterId: bigint;
-  readonly members: readonly ClusterMember[];
+  /** It is not a valid version until the cluster has agreed on one. */
+  readonly clusterVersion?: string | undefined;
   readonly history: History | undefined;
   /** True after a linearizable read. Undefined for Go etcd, which does not say. */
   readonly hasQuorum: boolean | undefined;
@@ -116,15 +129,13 @@ export interface NewIdentity extends OpenedIdentity {
 export interface Permits {
   /** --self-heal: it may remove its former identity, add a learner, set data aside and change its peer URL. */
   readonly mayReplace: boolean;
-  /** An empty member does not ask whether a cluster exists: an operator or a discovery service has given it its place, or it has no peers. */
-  readonly isAssigned: boolean;
+  /** It may found a cluster. False with --initial-cluster-state existing, and with --join. */
+  readonly mayFound: boolean;
 }
 
 /** How a member comes by its identity. */
 export interface MemberOrigin {
-  /** See `Permits`. */
-  readonly isAssigned?: boolean;
-  /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries or the member `isAssigned`. */
+  /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries. */
   readonly identity: NewIdentity | undefined;
   readonly foundedWith: readonly string[];
   /** Whether the directory is the one in which this member last served. Undefined once its peers or an operator have confirmed its place. */
@@ -133,6 +144,11 @@ export interface MemberOrigin {
   readonly lacksStore?: boolean;
   /** Called when the WAL is open. */
   readonly onOpened?: (identity: OpenedIdentity) => void;
+}
+
+export function foundingOrigin(founding: FoundedCluster, foundedWith: readonly string[] = []): MemberOrigin {
+  const { clusterId, local } = founding;
+  return { identity: { memberId: local.id, clusterId, founding, remotes: [] }, foundedWith };
 }
 
 export type DataTrouble =

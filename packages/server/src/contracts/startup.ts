@@ -1,4 +1,4 @@
-// The hooks that run before a member starts: discovery and the initial corruption check.
+// What runs before a member starts: discovery, and the checks of its opened data.
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { ClusterMember } from './cluster-member.ts';
 

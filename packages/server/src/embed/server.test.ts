@@ -74,6 +74,15 @@ test('a member that fails before it is ready ends the start, and leaves nothing 
   await assert.rejects(fetch(`http://127.0.0.1:${ports.peer}/version`));
 });
 
+test('names and URLs that do not fit the initial cluster are refused, and nothing is left behind', async (t) => {
+  const { config } = await testConfig(t);
+  const start = (flags: object) => startServer({ ...config, ...flags }, silentLogger, assert.ifError);
+  await assert.rejects(start({ name: 'other' }), /couldn't find local name "other"/);
+  await assert.rejects(start({ initialAdvertisePeerUrls: ['http://localhost:1'] }), /--initial-cluster has /);
+  await assert.rejects(start({ initialClusterState: 'existing' }), /cannot fetch cluster info/);
+  assert.ok(!existsSync(config.dataDir));
+});
+
 test('a client port that is taken ends the start before anything is written', async (t) => {
   const { config, ports } = await testConfig(t);
   const other = createServer();

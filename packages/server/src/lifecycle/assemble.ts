@@ -13,7 +13,7 @@ import { restoreCopiedSnapshot } from './bootstrap/copied-snapshot.ts';
 import { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
-import { listedIn, listedUrls } from './instance/membership-warning.ts';
+import { listedUrls } from './instance/membership-warning.ts';
 import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
 import { createShared, type Shared } from './instance/shared.ts';
@@ -114,11 +114,11 @@ function chooseRoute(
   const { logger, state } = shared;
   const parts: RouteParts = {
     mayReplace: selfHeal !== undefined,
-    isAssigned: selfHeal === undefined && isAssigned(config),
     name: config.name,
     peerURLs: config.initialAdvertisePeerUrls,
     listed: listedUrls(config.initialCluster),
     maxLearners: config.maxLearners,
+    clusterVersionLimit: config.clusterVersionLimit,
     mayFound: config.initialClusterState === 'new' && join === undefined,
     paths: dataPaths(config.dataDir, config.walDir),
     disk: nodeDisk,
@@ -126,25 +126,9 @@ function chooseRoute(
     random: systemRandom,
     logger: logger.named(selfHeal ? 'server/self-heal' : 'server/lifecycle'),
     state,
-    network: new RealHealNetwork({ ...shared, config }, selfHeal?.credentials),
+    network: new RealHealNetwork({ ...shared, config }),
     identifyDirectory,
     archiveHoldsData: archive && ((cancel) => inspectBeforeFounding(archive.url, cancel)),
   };
-  return (
-    (join && joinRoute({ config, settings: join, logger, state })) ??
-    new SurveyRoute(parts, selfHeal?.whenRemoved ?? 'fail')
-  );
-}
-
-/** See `Permits`. A discovery service has waited for every founder itself. */
-function isAssigned({
-  initialClusterState,
-  join,
-  discovery,
-  initialCluster,
-  archive,
-}: ServerConfig): boolean {
-  if (initialClusterState === 'existing' || join !== undefined) return true;
-  if (discovery.kind !== 'none') return discovery.kind !== 'srv';
-  return listedIn(initialCluster).size <= 1 && archive === undefined;
+  return (join && joinRoute(parts, join)) ?? new SurveyRoute(parts, selfHeal?.whenRemoved ?? 'fail');
 }

@@ -29,8 +29,15 @@ export const MAX_ATTEMPTS = 4;
 export const MAX_CALLERS = 1000;
 /** A member whose listed peer URL is not its own asks at this interval what responds there. */
 export const MOVE_WATCH_INTERVAL_MS = 2000;
-/** A process with another member's data waits this long for a quorum that can replace it, and then exits. */
-export const FOREIGN_DATA_WAIT_MS = 30_000;
+/** A process exits after this long if it has another member's data and finds no quorum, or was added and finds no peer. */
+export const PATIENCE_MS = 30_000;
+/** A member that was added gives its peers this long to respond, once none has responded in the usual time. */
+export const DISTANT_PEER_TIMEOUT_MS = 10_000;
+/** A frozen or unreachable member delays a recovery, and the first start after it, by this much for each request. */
+export const FORMER_PEER_TIMEOUT_MS = 3500;
+/** A repeated --force-new-cluster asks the other members several times, because after a power failure they may be starting too. */
+export const FORCE_ATTEMPTS = 5;
+export const FORCE_ATTEMPT_MS = 1000;
 /** While a recovered member is the only voter, it asks its former peers at this interval whether one was recovered too. */
 export const SIBLING_WATCH_INTERVAL_MS = 3000;
 /** A member that has started but does not serve yet updates its reason at this interval … */

@@ -5,7 +5,7 @@ import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { Permits, RosterChange, Standing, WaitingStanding } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
-import type { RunningPeer } from './join/observation.ts';
+import type { Enrolment, RunningPeer } from './decision/observation.ts';
 import type { LifecycleState } from './state.ts';
 
 /** What the configuration says about the cluster. It may depend on DNS, so it is read for each survey. */
@@ -16,6 +16,8 @@ export interface Seeds {
   readonly others: readonly (readonly string[])[];
   /** The cluster that they form, or the reason why that is unknown or excludes this member. */
   readonly plan: FoundedCluster | string;
+  /** Only with --join. */
+  readonly roster?: Enrolment['roster'];
 }
 
 /** How a process responds on its peer port while it runs no member: before it founds or joins a cluster, or after its removal. */
@@ -26,11 +28,14 @@ export interface Reception {
 }
 
 export interface HealNetwork {
-  /** @throws Error (rejects), and is then called again; FatalError for a wrong configuration */
-  seeds(): Promise<Seeds>;
+  /**
+   * @param isEmpty only a member without data registers with a discovery service, or asks the cluster of --join
+   * @throws Error (rejects), and is then called again; FatalError for a wrong configuration
+   */
+  seeds(options?: { readonly isEmpty: boolean }): Promise<Seeds>;
   /** Never rejects. */
-  ask(peerURLs: readonly string[]): Promise<Standing>;
-  /** @returns the members after the change @throws Error (rejects): the change may still take effect */
+  ask(peerURLs: readonly string[], timeoutMs?: number): Promise<Standing>;
+  /** @returns the members after the change @throws Error (rejects): the change may still take effect; FatalError if no retry helps */
   change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]>;
   /** Locks the data directory and opens the ports. @returns the function that undoes it @throws FatalError (rejects) */
   listen(reception: Reception): Promise<() => void>;
@@ -44,8 +49,7 @@ export interface RouteParts extends Permits {
   readonly peerURLs: readonly string[];
   /** All peer URLs in --initial-cluster. The flag is not validated, so it may still have this member's former URL. */
   readonly listed?: readonly string[];
-  /** False with --initial-cluster-state existing. */
-  readonly mayFound: boolean;
+  readonly clusterVersionLimit?: string;
   readonly maxLearners?: number;
   readonly paths: DataPaths;
   readonly disk: Disk;

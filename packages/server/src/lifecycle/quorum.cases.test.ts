@@ -4,13 +4,11 @@ import { test } from 'node:test';
 import type { Disk } from '@quorate/base';
 import { sequences, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
+import type { Standing } from '../contracts/healing.ts';
 import { silentLogger } from '../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
-import { checkForceIsNew, forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
-import type { OpenedLog } from './bootstrap/open-log.ts';
-import type { Startup } from './bootstrap/startup.ts';
-import { runningQuorum } from './recover/running-quorum.ts';
-import { standingOf } from './testing/fixtures.ts';
+import { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
+import { checkOpened, findMajority, standingOf } from './testing/fixtures.ts';
 
 const STATES = ['running', 'silent', 'unstarted', 'in another cluster', 'learner'] as const;
 /** The causes for which a running voter may be sick. */
@@ -19,34 +17,31 @@ const SICK = ['files-lost', 'disk-stalled', 'apply-stalled', 'disk-full', 'no-le
 function clusterOf(peers: readonly string[]) {
   const states = ['own', ...peers];
   const members = states.map((state, at) => ({
-    id: BigInt(at),
+    id: BigInt(at + 1),
     name: `${at}`,
     peerURLs: [`${at}`],
     clientURLs: state === 'unstarted' ? [] : [`${at}`],
     isLearner: state === 'learner',
   }));
-  const inquirer = {
-    async members([url]: readonly string[]) {
-      const state = states[Number(url)];
-      if (state === 'in another cluster') return { clusterId: 2n, members: members.slice(1) };
-      return state === 'silent' || state === 'unstarted' ? undefined : { clusterId: 1n, members };
-    },
+  const standingAt = (url: string): Standing => {
+    const state = states[Number(url)];
+    if (state === 'in another cluster') return standingOf(members.slice(1), { clusterId: 2n });
+    if (state === 'silent' || state === 'unstarted') return { kind: 'silent', reason: '' };
+    return standingOf(members, { sickCauses: SICK.filter((cause) => cause === state) });
   };
   const count = (...wanted: string[]): number => states.filter((state) => wanted.includes(state)).length;
-  return { states, members, inquirer, count };
+  return { states, members, standingAt, count };
 }
 
 const peerLists = [0, 1, 2, 3, 4].flatMap((length) => sequences(STATES, length));
 
 test('a recovery is refused exactly if the running voters that have their files outnumber the rest', async () => {
   const withSick = [0, 1, 2, 3, 4].flatMap((length) => sequences([...STATES, ...SICK], length));
-  for (const { states, members, inquirer, count } of withSick.map(clusterOf)) {
-    const found = await runningQuorum(
-      inquirer,
+  for (const { states, members, standingAt, count } of withSick.map(clusterOf)) {
+    const found = await findMajority(
+      standingAt,
       ['0'],
       members.map(({ name }) => name),
-      async (url) =>
-        standingOf(members, { sickCauses: SICK.filter((cause) => cause === states[Number(url)]) }),
     );
     const withFiles = count('running', ...SICK) - count('files-lost');
     assert.equal(found.length > 0, withFiles > states.length - count('learner') - withFiles, String(states));
@@ -60,14 +55,13 @@ test('a left-in --force-new-cluster removes no running member, and no quorum tha
     syncDirectory() {},
     open: (...args: Parameters<Disk['open']>) => Object.assign(nodeDisk.open(...args), { dataSync() {} }),
   });
-  const clock = { setTimer: (_: number, done: () => void) => done() };
+  const clock = { setTimer: (_: number, done: () => void) => done() } as never;
   const settings = { forceNewCluster: true, selfHeal: true };
   // Each case writes files, so only one order of the peers is tried.
   const sorted = peerLists.filter((peers) => String(peers) === String(peers.toSorted()));
-  for (const { states, members, inquirer, count } of sorted.map(clusterOf)) {
-    const startup = { host: { disk, clock, inquirer }, settings, paths } as unknown as Startup;
-    const check = (): Promise<void> =>
-      checkForceIsNew(startup, { memberId: 0n, clusterId: 1n } as OpenedLog, members);
+  for (const { states, members, standingAt, count } of sorted.map(clusterOf)) {
+    const ask = async ([url = '']: readonly string[]) => standingAt(url);
+    const check = () => checkOpened({ disk, clock, paths, ask, logger: silentLogger }, members, settings);
     // After a start without the flag, its next use is deliberate.
     assert.equal(forcesNewCluster(disk, paths, silentLogger, {}), false);
     await check();
@@ -80,13 +74,13 @@ test('a left-in --force-new-cluster removes no running member, and no quorum tha
 });
 
 test('the holder of a pair is a quorum while it serves alone and has its files', async () => {
-  const { members, inquirer } = clusterOf(['running']);
+  const { members } = clusterOf(['running']);
   for (const [fields, isQuorum] of [
     [{ isAlone: true }, true],
     [{ isAlone: true, sickCauses: ['files-lost'] }, false],
     [{ waitsForHolder: 0n }, false],
   ] as const) {
     const standing = standingOf(members, fields);
-    assert.equal((await runningQuorum(inquirer, ['0'], ['1'], async () => standing)).length > 0, isQuorum);
+    assert.equal((await findMajority(() => standing, ['0'], ['1'])).length > 0, isQuorum);
   }
 });

@@ -1,6 +1,5 @@
 // Paces the retries of a step, and logs why it waits.
 import { type Clock, sleep } from '@quorate/base';
-import type { Permits } from '../contracts/healing.ts';
 import { NOT_SERVING } from './explain-wait.ts';
 import {
   QUIET_WAIT_MS,
@@ -15,33 +14,23 @@ import type { LifecycleState } from './state.ts';
 export class RetryPacer {
   readonly #clock: Clock;
   readonly #state: LifecycleState;
-  readonly #log: (reason: string) => void;
+  readonly #logger: RouteParts['logger'];
+  readonly #mayReplace: boolean;
   readonly #startedMs: number;
-  readonly #quietMs: number;
   #reason = '';
   #loggedMs = 0;
 
-  constructor(
-    {
-      clock,
-      logger,
-      state,
-      mayReplace = true,
-    }: Pick<RouteParts, 'clock' | 'logger' | 'state'> & Partial<Permits>,
-    log: (reason: string) => void = (reason) =>
-      logger.warn(mayReplace ? 'self-heal: waiting' : NOT_SERVING, { reason }),
-  ) {
+  constructor({
+    clock,
+    logger,
+    state,
+    mayReplace,
+  }: Pick<RouteParts, 'clock' | 'logger' | 'state' | 'mayReplace'>) {
     this.#clock = clock;
     this.#state = state;
-    this.#log = log;
-    // The members of a new cluster usually start within seconds of each other.
-    this.#quietMs = mayReplace ? 0 : QUIET_WAIT_MS;
+    this.#logger = logger;
+    this.#mayReplace = mayReplace;
     this.#startedMs = clock.nowMs();
-  }
-
-  /** The reason for the latest wait. */
-  get reason(): string {
-    return this.#reason;
   }
 
   get waitedMs(): number {
@@ -51,8 +40,9 @@ export class RetryPacer {
   wait(reason: string): Promise<void> {
     this.#state.explain(reason);
     const isDue = reason !== this.#reason || this.waitedMs - this.#loggedMs >= REMINDER_INTERVAL_MS;
-    if (isDue && this.waitedMs >= this.#quietMs) {
-      this.#log(reason);
+    // The members of a new cluster usually start within seconds of each other.
+    if (isDue && (this.#mayReplace || this.waitedMs >= QUIET_WAIT_MS)) {
+      this.#logger.warn(this.#mayReplace ? 'self-heal: waiting' : NOT_SERVING, { reason });
       this.#reason = reason;
       this.#loggedMs = this.waitedMs;
     }

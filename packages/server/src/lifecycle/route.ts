@@ -5,7 +5,7 @@ import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 
 /** Overrides the configuration for one attempt. */
-export type StartSettings = Partial<Pick<ServerConfig, 'origin' | 'initialCluster' | 'initialClusterState'>>;
+export type StartSettings = Pick<ServerConfig, 'origin'>;
 
 export interface Learner {
   /** Read it again after each wait, because installing a snapshot replaces the member. */
@@ -73,7 +73,7 @@ export interface Attempt {
   end?(): void;
 }
 
-/** An unfinished --join has a route of its own. Every other start takes the `SurveyRoute`. */
+/** An unfinished --join has a route that can roll back. Every other start takes the `SurveyRoute`. Both follow `decide`. */
 export interface Route<I extends Instance = Instance> {
   /** @throws the context's failure (rejects), unless another attempt may succeed; FatalError if a person must decide */
   next(context: AttemptContext<I>): Promise<Attempt>;

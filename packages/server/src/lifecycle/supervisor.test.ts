@@ -148,7 +148,7 @@ test('a state is logged once, its advice ends with it, and nothing follows a hal
 
 test('a long wait slows down, and repeats its reason only as a reminder', async (t) => {
   const own = testProcess(t);
-  const pacer = new RetryPacer(own);
+  const pacer = new RetryPacer({ ...own, mayReplace: true });
   const pauses = t.mock.method(own.clock, 'setTimer');
   const counts = [0, SLOW_SURVEY_AFTER_MS, REMINDER_INTERVAL_MS - SLOW_SURVEY_AFTER_MS, 1].map((ms) => {
     own.clock.skip(ms);

@@ -5,8 +5,7 @@ import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quor
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { LogPosition } from '../contracts/peer-report.ts';
-import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
-import type { Discover, StartingMember } from '../contracts/startup.ts';
+import type { StartingMember } from '../contracts/startup.ts';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
 import type { WitnessStore } from '../contracts/witness-store.ts';
 import type { RestartVerdict } from '../datadir/evidence/restart-verdict.ts';
@@ -38,18 +37,14 @@ export interface MemberHost extends MemberSizes {
   readonly logger: Logger;
   readonly observer: MemberObserver;
   readonly passwordHasher: PasswordHasher;
-  /** Queries a running cluster. */
-  readonly inquirer: ClusterInquirer;
   /** `path` is a directory of its own. */
   readonly openBackend: (path: string, options: BackendOptions) => Backend | Promise<Backend>;
   readonly createTransport: (receiver: PeerReceiver, cluster: TransportCluster) => PeerTransport;
-  /** Finds the initial cluster and its token when there is no WAL. Undefined without discovery. */
-  readonly discover: Discover | undefined;
   /** Called once the data directory exists. Undefined without a witness. */
   readonly openWitness: ((memberDir: string) => Promise<Omit<WitnessAccess, 'disk'>>) | undefined;
   /** A key index built while the store was verified or received. It is used if the store is still at `position`. */
   readonly stagedIndex: { readonly position: StorePosition; readonly index: IndexBuilder } | undefined;
-  /** Inspects the restored state before the member contacts its peers. A rejection aborts the start. */
+  /** Inspects the restored state before Raft starts. A rejection aborts the start. */
   readonly beforeStart: (member: StartingMember) => Promise<void>;
   /**
    * Called for every entry after it is applied, in order. The revision is 0 while a restart replays what the store already has.

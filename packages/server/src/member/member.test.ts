@@ -262,17 +262,6 @@ test('a log whose key-value store is gone is refused', async () => {
   await assert.rejects(place.start(), /key-value store is missing/);
 });
 
-test('names and URLs that do not fit the initial cluster are refused, and nothing is left behind', async () => {
-  const place = newPlace();
-  await assert.rejects(place.start({ name: 'other' }), /couldn't find local name "other"/);
-  await assert.rejects(
-    place.start({ initialAdvertisePeerUrls: ['http://localhost:1'] }),
-    /--initial-cluster has default=/,
-  );
-  const member = await running(place);
-  await member.stop();
-});
-
 test('expired leases are revoked through the log, with their keys', async () => {
   const clock = new TestClock();
   const place = newPlace({ clock });

@@ -1,10 +1,25 @@
-// What a machine that is to join learns from the members of the running cluster, over the simulated network.
-import type { ClusterInquirer, PeerReport, RemoteCluster, RemoteVersions } from '@quorate/server/internal';
+// How a machine that is to join finds its place: the product's search, with peers that respond over the simulated network.
+import type { MemberLogger } from '@quorate/server';
+import {
+  findPlace,
+  foundingOrigin,
+  type HealNetwork,
+  LifecycleState,
+  type MemberOrigin,
+  parseInitialCluster,
+  type ServerConfig,
+  type Standing,
+  standingOf,
+  type UnusableData,
+} from '@quorate/server/internal';
+import { foundCluster } from '@quorate/storage';
 import { machineAt } from './addresses.ts';
+import { Draw } from './draw.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';
 
 export interface InquirerWorld {
+  readonly seed: number;
   readonly network: SimNetwork;
   machine(index: number): SimNode | undefined;
   onNode(node: SimNode, run: () => void): void;
@@ -12,65 +27,75 @@ export interface InquirerWorld {
 
 /** The message type for anything that is not a Raft message. */
 const QUESTION = -1;
-const VERSION_TIMEOUT_MS = 1000;
+const STANDING_TIMEOUT_MS = 2000;
 
-export class SimInquirer implements ClusterInquirer {
-  readonly #world: InquirerWorld;
-  readonly #node: SimNode;
+/** What a survey would find for a founder whose peers are all empty. */
+export function founderOrigin({ name, initialCluster, initialClusterToken }: ServerConfig): MemberOrigin {
+  return foundingOrigin(foundCluster(parseInitialCluster(initialCluster), initialClusterToken, name));
+}
 
-  constructor(world: InquirerWorld, node: SimNode) {
-    this.#world = world;
-    this.#node = node;
-  }
+/** @param blank the failure of the start that has found no log entries */
+export function findAddedPlace(
+  world: InquirerWorld,
+  node: SimNode,
+  { name, initialCluster }: ServerConfig,
+  blank: UnusableData,
+  logger: MemberLogger,
+): Promise<MemberOrigin | undefined> {
+  const listed = parseInitialCluster(initialCluster);
+  const others = [...listed].flatMap(([other, urls]) => (other === name ? [] : [urls]));
+  const network: HealNetwork = {
+    seeds: async () => ({ ownUrls: listed.get(name) ?? [node.url], others, plan: 'it was added' }),
+    ask: (urls, timeoutMs = STANDING_TIMEOUT_MS) => askStanding(world, node, urls, timeoutMs),
+    change: () => Promise.reject(new Error('this run does not simulate --self-heal')),
+    listen: async () => () => {},
+    disconnect() {},
+  };
+  const { disk, clock, paths } = node;
+  const parts = {
+    name,
+    peerURLs: [node.url],
+    mayReplace: false,
+    mayFound: false,
+    paths,
+    disk,
+    clock,
+    random: new Draw(world.seed, `joiner ${name}`, node.starts).random,
+    logger,
+    state: new LifecycleState(logger),
+    network,
+    archiveHoldsData: undefined,
+  };
+  return findPlace(parts, blank, new AbortController().signal);
+}
 
-  members(peerURLs: readonly string[], timeoutMs: number): Promise<RemoteCluster | undefined> {
-    return this.#ask(peerURLs, timeoutMs, ({ member }) =>
-      member === undefined
-        ? undefined
-        : { clusterId: member.clusterId, members: member.membership.members() },
-    );
-  }
-
-  versions(peerURLs: readonly string[]): Promise<RemoteVersions | undefined> {
-    return this.#ask(peerURLs, VERSION_TIMEOUT_MS, ({ member }) =>
-      member === undefined
-        ? undefined
-        : { server: '3.7.0', cluster: member.membership.clusterVersion() ?? 'not_decided' },
-    );
-  }
-
-  report(peerURLs: readonly string[], timeoutMs: number): Promise<PeerReport | undefined> {
-    return this.#ask(peerURLs, timeoutMs, ({ member }) => member?.receiver.report());
-  }
-
-  /** The first response from any of the members. */
-  #ask<T>(
-    urls: readonly string[],
-    timeoutMs: number,
-    question: (target: SimNode) => T | undefined,
-  ): Promise<T | undefined> {
-    const { network } = this.#world;
-    const node = this.#node;
-    const { life } = node;
-    const settle = (resolve: (answer: T | undefined) => void, answer: T): void => {
-      if (node.life === life) resolve(answer);
-    };
-    return new Promise<T | undefined>((resolve) => {
-      node.clock.setTimer(timeoutMs, () => resolve(undefined));
-      for (const url of urls) {
-        const index = machineAt(url);
-        const target = index === undefined ? undefined : this.#world.machine(index);
-        if (target === undefined) continue;
-        network.carry(node.index, target.index, node.clock.worldMs, QUESTION, () => {
-          this.#world.onNode(target, () => {
-            const answer = question(target);
-            if (answer === undefined) return;
-            network.carry(target.index, node.index, target.clock.worldMs, QUESTION, () => {
-              this.#world.onNode(node, () => settle(resolve, answer));
-            });
-          });
-        });
-      }
-    });
-  }
+/** The first response from any of the URLs. It never settles if the asking process has ended. */
+function askStanding(
+  world: InquirerWorld,
+  node: SimNode,
+  urls: readonly string[],
+  timeoutMs: number,
+): Promise<Standing> {
+  const { network } = world;
+  const { life } = node.clock;
+  return new Promise((resolve) => {
+    for (const url of urls) {
+      const index = machineAt(url);
+      if (index === node.index) return resolve({ kind: 'silent', reason: 'it does not dial itself' });
+      const target = index === undefined ? undefined : world.machine(index);
+      if (target === undefined) continue;
+      const respond = (standing: Standing): unknown =>
+        network.carry(target.index, node.index, target.clock.worldMs, QUESTION, () =>
+          world.onNode(node, () => node.clock.life === life && resolve(standing)),
+        );
+      network.carry(node.index, target.index, node.clock.worldMs, QUESTION, () =>
+        world.onNode(target, () => {
+          const { member, clock } = target;
+          if (member !== undefined)
+            void standingOf({ member, foundedWith: [], acceptsChanges: false }, clock).then(respond);
+        }),
+      );
+    }
+    node.clock.setTimer(timeoutMs, () => resolve({ kind: 'silent', reason: 'no response' }));
+  });
 }

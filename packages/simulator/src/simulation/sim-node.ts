@@ -10,7 +10,7 @@ import {
   schedulerOf,
 } from '@quorate/base';
 import type { MemberLogger } from '@quorate/server';
-import type { ClusterInquirer, ServerConfig, TransportCluster } from '@quorate/server/internal';
+import type { ServerConfig, TransportCluster } from '@quorate/server/internal';
 import {
   createMetrics,
   createShared,
@@ -22,7 +22,9 @@ import {
   type MemoryStore,
   type PeerReceiver,
   type PeerTransport,
+  RESTART,
   RunningInstance,
+  UnusableData,
 } from '@quorate/server/internal';
 import {
   type Backend,
@@ -44,7 +46,7 @@ import type { RevisionLog } from './revision-log.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
 import { SimClock } from './sim-clock.ts';
-import type { InquirerWorld } from './sim-inquirer.ts';
+import { findAddedPlace, founderOrigin, type InquirerWorld } from './sim-inquirer.ts';
 import { type AskStanding, simPlatform } from './sim-platform.ts';
 import type { SimWitness } from './sim-witness.ts';
 import { keepFigures } from './store-figures.ts';
@@ -55,14 +57,12 @@ const MEAN_FETCH_MS = 2;
 
 /** What a machine needs of its world. */
 export interface NodeWorld extends InquirerWorld {
-  readonly seed: number;
   readonly settings: SimSettings;
   readonly scheduler: Scheduler;
   readonly log: Pick<RevisionLog, 'attach'>;
   readonly initialCluster: string;
   readonly archive: { openStore(clock: SimClock): MemoryStore } | undefined;
   readonly witness?: SimWitness | undefined;
-  inquirer(node: SimNode): ClusterInquirer;
   createTransport(node: SimNode, receiver: PeerReceiver, cluster: TransportCluster): PeerTransport;
   trace(who: string, text: string): void;
   /** Entries were applied. */
@@ -292,6 +292,18 @@ export class SimNode {
         this.#world.unsettled();
       },
     };
+    // Without a supervisor, a founder's place is given.
+    let origin = config.origin ?? (joining === undefined ? founderOrigin(config) : RESTART);
+    const failed = (error: unknown): void => {
+      if (!current() || this.disk.crashed) return;
+      const isBlank = error instanceof UnusableData && error.trouble === 'blank';
+      if (!isBlank || supervision !== undefined) this.#end(error);
+      else
+        findAddedPlace(this.#world, this, config, error, logger).then((found = RESTART) => {
+          origin = found;
+          if (current() && !this.disk.crashed) open(undefined);
+        }, failed);
+    };
     const open = (previous: RunningInstance | undefined): void => {
       let opened: Member | undefined;
       const isSlow = (): boolean => settings.idleWatches > 0 && opened?.isReplaced === true;
@@ -299,27 +311,22 @@ export class SimNode {
       this.acceptCrowd = () => acceptConnections(clock, CROWD_CONNECTIONS);
       const parts = {
         ...shared,
-        config,
+        config: { ...config, origin },
         platform: { ...platform, clock },
       };
-      RunningInstance.open(parts, events, previous).then(
-        (instance) => {
-          if (!current()) return;
-          const { member } = instance;
-          opened = member;
-          instance.serve(events.signal).catch(events.onFatal);
-          this.instance = instance;
-          this.member = member;
-          slowDownSlicedWrites(member, this.clock);
-          this.memberId = member.memberId;
-          this.state = 'up';
-          this.upSinceMs = this.clock.worldMs;
-          this.#world.started(this);
-        },
-        (error: unknown) => {
-          if (current() && !this.disk.crashed) this.#end(error);
-        },
-      );
+      RunningInstance.open(parts, events, previous).then((instance) => {
+        if (!current()) return;
+        const { member } = instance;
+        opened = member;
+        instance.serve(events.signal).catch(events.onFatal);
+        this.instance = instance;
+        this.member = member;
+        slowDownSlicedWrites(member, this.clock);
+        this.memberId = member.memberId;
+        this.state = 'up';
+        this.upSinceMs = this.clock.worldMs;
+        this.#world.started(this);
+      }, failed);
     };
     this.#reopen = supervision === undefined ? open : undefined;
     open(undefined);

@@ -68,7 +68,6 @@ function simPeers(world: NodeWorld, node: SimNode, askStanding: AskStanding): In
   let transport: ReturnType<NodeWorld['createTransport']> | undefined;
   return {
     links: { remotes: [], isConnected: (id) => transport?.activeSinceMs(id) !== undefined },
-    inquirer: world.inquirer(node),
     createTransport: (receiver, cluster) => {
       node.receiver = receiver;
       transport = world.createTransport(node, receiver, cluster);

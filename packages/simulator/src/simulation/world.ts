@@ -3,7 +3,7 @@
 import { AssertionError, coverageMark } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
-import type { ClusterInquirer, TransportCluster } from '@quorate/server/internal';
+import type { TransportCluster } from '@quorate/server/internal';
 import { type PeerReceiver, type PeerTransport, REMOVED_TEXT } from '@quorate/server/internal';
 import { SimCrash } from '../sim-disk.ts';
 import { ageOf } from './age.ts';
@@ -32,7 +32,7 @@ import { RevisionLog } from './revision-log.ts';
 import { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
 import { SimClock } from './sim-clock.ts';
-import { type InquirerWorld, SimInquirer } from './sim-inquirer.ts';
+import type { InquirerWorld } from './sim-inquirer.ts';
 import { SimNetwork } from './sim-network.ts';
 import { type NodeWorld, SimNode } from './sim-node.ts';
 import { SimTransport, type TransportWorld } from './sim-transport.ts';
@@ -310,10 +310,6 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   readChecker(node: SimNode): ReadChecker | undefined {
     return this.raft.of(node)?.reads;
-  }
-
-  inquirer(node: SimNode): ClusterInquirer {
-    return new SimInquirer(this, node);
   }
 
   unsettled(): void {

@@ -2,12 +2,7 @@
 import assert from 'node:assert/strict';
 import { FatalError } from '@quorate/base';
 import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
-import {
-  type SrvRecord,
-  srvMembers,
-  usableCluster,
-} from '../../../../packages/server/dist/peer/discovery/dns-srv.js';
-import { DiscoveryFailure } from '../../../../packages/server/dist/peer/discovery/failures.js';
+import { type SrvRecord, srvMembers } from '../../../../packages/server/dist/peer/discovery/dns-srv.js';
 import {
   parseInitialCluster,
   verifyInitialCluster,
@@ -56,14 +51,8 @@ async function lookUp(input: Buffer): Promise<void> {
     resolver,
     logger: silentLogger,
   };
-  let found = '';
-  try {
-    found = usableCluster(await srvMembers(options));
-  } catch (error) {
-    if (!(error instanceof DiscoveryFailure)) throw error;
-    assert.ok(error.message.length > 0, 'a failure says why');
-    return;
-  }
+  const { initialCluster: found, failure: reason } = await srvMembers(options);
+  if (reason !== undefined) return assert.ok(reason.length > 0, 'a failure says why');
   accepts(() => verifyInitialCluster(parseInitialCluster(found), 'a', PEER_URLS), FatalError);
 }
 

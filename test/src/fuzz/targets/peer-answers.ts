@@ -11,13 +11,13 @@ import {
 } from '../../../../packages/server/dist/peer/http/client.js';
 import { UrlPicker } from '../../../../packages/server/dist/peer/http/url-picker.js';
 import { Prober } from '../../../../packages/server/dist/peer/prober.js';
-import { createInquirer } from '../../../../packages/server/dist/peer/requests/cluster-inquirer.js';
 import { createHashAsker } from '../../../../packages/server/dist/peer/requests/hash.js';
 import {
   leaseTimeToLive,
   promoteMember,
   renewLease,
 } from '../../../../packages/server/dist/peer/requests/leader-requests.js';
+import { fetchClusterVersion, fetchMembers } from '../../../../packages/server/dist/peer/requests/roster.js';
 import type { FuzzTarget } from '../target.ts';
 import { randomMessage } from './proto.ts';
 
@@ -43,7 +43,6 @@ class AnsweredClient extends PeerHttpClient {
 }
 
 const client = new AnsweredClient();
-const inquirer = createInquirer(client, silentLogger);
 const askHash = createHashAsker(client);
 
 /** These requests may fail with any error except those that indicate a bug. */
@@ -60,7 +59,7 @@ async function mayFail(asking: Promise<unknown>): Promise<void> {
 
 const QUESTIONS: readonly (() => Promise<void>)[] = [
   async () => {
-    const cluster = await inquirer.members(URLS, 1);
+    const cluster = await fetchMembers(client, URLS[0]!, 1).catch(() => undefined);
     for (const { id, name, peerURLs, clientURLs } of cluster?.members ?? []) {
       assert.ok(typeof id === 'bigint' && id >= 0n && id < 2n ** 64n, 'an id has 64 bits');
       assert.equal(typeof name, 'string');
@@ -68,9 +67,7 @@ const QUESTIONS: readonly (() => Promise<void>)[] = [
     }
   },
   async () => {
-    const versions = await inquirer.versions(URLS);
-    if (versions !== undefined)
-      assert.equal(typeof versions.server + typeof versions.cluster, 'stringstring');
+    assert.equal(typeof ((await fetchClusterVersion(client, URLS[0]!, 1)) ?? ''), 'string');
   },
   async () => {
     const probe = { urls: URLS, clusterId: 2n, revision: 1, timeoutMs: 1, probe: true };

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { FatalError, MIN_CLUSTER_VERSION, systemClock } from '@quorate/base';
+import { FatalError, systemClock } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { ConfState, Entry, V2Request, WalMetadata } from '@quorate/proto';
 import {
@@ -31,10 +31,16 @@ import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { WrongHistoryError } from '../../state/membership/wrong-history.ts';
 import { RESTART } from '../join/find-place.ts';
 import { recoverMember } from '../recover/recover.ts';
-import { historyOf, memberOf, outcomeOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
-import { checkIdentity } from './check-identity.ts';
+import {
+  checkOpened,
+  historyOf,
+  memberOf,
+  outcomeOf,
+  peerUrlsOf,
+  standingOf,
+  testProcess,
+} from '../testing/fixtures.ts';
 import { forcesNewCluster, recordForce } from './forgotten-force.ts';
-import { joinCluster } from './join-cluster.ts';
 import { compareAddresses, unresolvedNames } from './resolve.ts';
 import { startFromStore } from './start-from-store.ts';
 
@@ -65,7 +71,13 @@ function setUp(t: TestContext) {
     log: () => readMemberLog(own.disk, own.paths.walDir, own.paths.snapDir),
     /** Starts a member, lets it apply its log, and stops it. */
     async run(options: MemberOverrides = {}): Promise<Member> {
-      const starting = place.start({ ...FLAGS, logger: own.logger, walSegmentBytes: 2 ** 15, ...options });
+      const flags = { ...FLAGS, ...options };
+      const starting = place.start({
+        logger: own.logger,
+        walSegmentBytes: 2 ** 15,
+        beforeStart: ({ members }) => checkOpened(own, members, flags),
+        ...flags,
+      });
       // A repeated --force-new-cluster first waits for the other members.
       for (const start = outcomeOf(starting); options.forceNewCluster && !start.isSettled;)
         await own.pass(100);
@@ -77,23 +89,10 @@ function setUp(t: TestContext) {
   };
 }
 
-test('a founder needs flags that agree, and no sign that it has run before', async (t) => {
+test('a founder needs no sign that it has run before, and keeps the IDs of its empty WAL', async (t) => {
   const { run, disk, paths } = setUp(t);
   const initialCluster = `${FLAGS.initialCluster},m2=${peerUrlsOf(2)}`;
   const { local } = foundCluster(parseInitialCluster(initialCluster), 'etcd-cluster', 'm1');
-  const listing = (clientURLs: string[]) => ({
-    initialCluster,
-    inquirer: {
-      members: async (urls: string[]) =>
-        String(urls) === String(peerUrlsOf(2))
-          ? { members: [memberOf(2), { ...local, clientURLs }] }
-          : undefined,
-    } as never,
-  });
-  await assert.rejects(run({ initialAdvertisePeerUrls: peerUrlsOf(4) }), /--initial-advertise-peer-urls/);
-  await assert.rejects(run({ name: 'other', initialClusterState: 'existing' }), /local name/);
-  await assert.rejects(run({ initialClusterState: 'existing' }), /cannot fetch cluster info/);
-  await assert.rejects(run(listing(['client'])), /already been bootstrapped/);
   updateRecord(disk, paths, { hasRun: true });
   disk.makeDirectory(paths.backendDir);
   await assert.rejects(run(), /had data/);
@@ -109,7 +108,7 @@ test('a founder needs flags that agree, and no sign that it has run before', asy
     /cannot open the key-value store/,
   );
   await assert.rejects(run(), /belongs to member .* but --initial-cluster/);
-  assert.equal((await run(listing([]))).memberId, local.id);
+  assert.equal((await run({ initialCluster })).memberId, local.id);
   assert.deepEqual(
     [readRecord(disk, paths).catchUp !== undefined, readHistory(disk, paths.memberDir)?.originIndex],
     [false, 2],
@@ -162,7 +161,8 @@ test('--self-heal learns why its data is unusable, and its identity replaces the
   );
 });
 
-test('data counts as a copy only if the flags name another member, or --self-heal has more evidence', async () => {
+test('data counts as a copy only if the flags name another member, or --self-heal has more evidence', async (t) => {
+  const own = testProcess(t);
   const COPY: MemberOrigin = { ...RESTART, directory: 'copy' };
   const pair = [memberOf(1), memberOf(2)];
   // A member that has just joined has not published its name.
@@ -185,22 +185,14 @@ test('data counts as a copy only if the flags name another member, or --self-hea
     ['m2', 2, undefined, unnamed],
   ];
   for (const [name, url, origin, members, trouble] of cases) {
-    const checking = checkIdentity(
-      {
-        name,
-        initialAdvertisePeerUrls: peerUrlsOf(url),
-        origin,
-        selfHeal: origin,
-        initialCluster: '',
-      } as never,
-      1n,
-      members,
-    );
+    const flags = { name, initialAdvertisePeerUrls: peerUrlsOf(url), origin, selfHeal: origin };
+    const checking = checkOpened(own, members, flags);
     await (trouble === undefined ? checking : assert.rejects(checking, { trouble }));
   }
 });
 
-test('without --self-heal, a renamed member or a copy at another URL asks its peers, unless it is alone', async () => {
+test('without --self-heal, a renamed member or a copy at another URL asks its peers, unless it is alone', async (t) => {
+  const own = testProcess(t);
   for (const [name, directory, members, asks] of [
     ['m9', 'original', 2, true],
     ['m1', 'copy', 2, true],
@@ -210,31 +202,29 @@ test('without --self-heal, a renamed member or a copy at another URL asks its pe
     // The peers have confirmed its place.
     ['m9', undefined, 2, false],
   ] as const) {
-    const checking = checkIdentity(
-      { name, initialAdvertisePeerUrls: peerUrlsOf(9), origin: { directory }, initialCluster: '' } as never,
-      1n,
-      [memberOf(1), memberOf(2)].slice(0, members),
-    );
+    const flags = { name, initialAdvertisePeerUrls: peerUrlsOf(9), origin: { directory } };
+    const checking = checkOpened(own, [memberOf(1), memberOf(2)].slice(0, members), flags);
     await (asks ? assert.rejects(checking, { trouble: 'relocated' }) : checking);
   }
 });
 
 test('a superseded member starts only by force, which begins a history once, and an interrupted recovery never', async (t) => {
-  const { run, writeWal, setHistory, disk, paths, logged } = setUp(t);
+  const { run, writeWal, setHistory, disk, paths, logged, standings } = setUp(t);
   writeWal(1n, foundingEntries([memberOf(1), memberOf(2)]));
   setHistory(historyOf(1));
   assert.equal((await run()).membership.members().length, 2);
   updateRecord(disk, paths, { refusal: { reason: 'superseded', message: '' } });
   await assert.rejects(run(), WrongHistoryError);
   recordForce(disk, paths, silentLogger);
+  standings.set(2, standingOf([]));
   await assert.rejects(
     run({
       forceNewCluster: true,
       selfHeal: {} as never,
-      inquirer: { members: async () => ({ clusterId: 9n }) } as never,
     }),
     /would now remove .* first, and run .* --clear forced/,
   );
+  standings.clear();
   assert.equal(forcesNewCluster(disk, paths, silentLogger, { forceNewCluster: true, selfHeal: {} }), false);
   for (const forceNewCluster of [true, true, false])
     assert.equal((await run({ forceNewCluster })).membership.members().length, 1);
@@ -253,7 +243,7 @@ test("another member's history is ignored, and Go etcd's database is never passe
   const { run, writeWal, setHistory, paths, logged } = setUp(t);
   writeWal(2n, foundingEntries([memberOf(1), memberOf(2, { name: '' })]));
   setHistory(historyOf(1));
-  await run({ discover: () => assert.fail() });
+  await run({ discovery: { kind: 'v2' } as never, beforeStart: async () => {} });
   assert.deepEqual([/ignored a history/, /discovery is ignored/].map(logged), [1, 1]);
   await assert.rejects(run({ openBackend: () => assert.fail('EIO') }), /cannot open the key-value store/);
   writeFileSync(paths.boltPath, '');
@@ -346,29 +336,6 @@ test('a start from the store keeps the newest v2 data and the entries that conti
   }
 });
 
-test('a member joins only a cluster that its flags describe, at a version that it supports', async () => {
-  const members = [memberOf(1, { clientURLs: [] }), memberOf(2), memberOf(3)];
-  const joinAt = (versions: (string | undefined)[], clusterVersionLimit?: string, ids = [1, 2, 3]) => {
-    const inquirer = {
-      members: async ([url]: string[]) => (url === peerUrlsOf(2)[0] ? { members } : undefined),
-      versions: async () => versions.splice(0, 1).map((cluster) => cluster && { cluster })[0],
-    };
-    return joinCluster(
-      { name: 'm1', inquirer, clusterVersionLimit, clock: systemClock } as never,
-      new Map(ids.map((id) => [`m${id}`, peerUrlsOf(id)])),
-    );
-  };
-  for (const versions of [
-    [undefined, '3.5.0'],
-    [MIN_CLUSTER_VERSION, 'not_decided'],
-  ])
-    assert.equal((await joinAt(versions, '3.5')).memberId, 1n);
-  for (const versions of [[], ['3.6.0', '3.5.0'], ['3.5.0', '2.3.0']])
-    await assert.rejects(joinAt(versions, '3.5'), /incompatible/);
-  await assert.rejects(joinAt([], undefined, [1, 2, 4]), /no match found for existing member \(3/);
-  await assert.rejects(joinAt([], undefined, [1]), /could not retrieve/);
-});
-
 test('URLs are the same if each stands for an address of the other list', async () => {
   const cases: [string, string, boolean][] = [
     ['http://localhost:1', 'http://127.0.0.1:1', true],
@@ -381,22 +348,6 @@ test('URLs are the same if each stands for an address of the other list', async 
   for (const [a, b, isSame] of cases) {
     assert.deepEqual(await compareAddresses(a.split(','), b.split(',')), { isSame, unresolved: [] });
     assert.deepEqual(await unresolvedNames(a.split(',')), []);
-  }
-});
-
-test('a WAL that appears while an empty member asks its peers keeps its record', async (t) => {
-  const initialCluster = `${FLAGS.initialCluster},m2=${peerUrlsOf(2)}`;
-  for (const initialClusterState of ['existing', 'new'] as const) {
-    const { disk, paths, run, writeWal } = setUp(t);
-    const members = async () => {
-      if (!readRecord(disk, paths).hasRun) writeWal();
-      updateRecord(disk, paths, { hasRun: true });
-      return { clusterId: 9n, members: [memberOf(1, { name: '', clientURLs: [] }), memberOf(2)] };
-    };
-    const inquirer = { members, versions: async () => ({ cluster: '3.5.0' }) } as never;
-    const outcome = await run({ initialCluster, initialClusterState, inquirer }).catch(String);
-    assert.equal(readRecord(disk, paths).hasRun, true);
-    assert.match(String(outcome), /a WAL has appeared/);
   }
 });
 

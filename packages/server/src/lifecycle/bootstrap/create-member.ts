@@ -15,8 +15,6 @@ import { Member } from '../../member/member.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
 import { V2Memory } from '../../member/upkeep/v2-memory.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
-import { checkIdentity } from './check-identity.ts';
-import { checkForceIsNew } from './forgotten-force.ts';
 import { checkHistoryFiles, openHistory } from './open-history.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
 import { rebuildSnapshots } from './rebuild-snapshot.ts';
@@ -63,7 +61,7 @@ async function assemble(startup: Startup): Promise<Member> {
     onSynced: (durationMs) => observer.snapshotSynced(durationMs),
   });
   checkHistoryFiles(startup);
-  const opened = await openLog(startup, snapshotter);
+  const opened = openLog(startup, snapshotter);
   // No closure may capture the log, here or in the steps: its snapshot and entries would stay in memory as long as the member runs.
   const { wal, memberId, clusterId, remotes } = opened;
   startup.cleanups.push(() => wal.close());
@@ -76,13 +74,11 @@ async function assemble(startup: Startup): Promise<Member> {
     snapshotter,
     repairOf(startup, opened, snapshotter),
   );
-  if (!settings.forceNewCluster) await checkIdentity(settings, memberId, storedMembers(state.backend));
-  await checkForceIsNew(startup, log, storedMembers(state.backend));
-  const applying = createApplier(startup, state);
-  const node = startRaft(startup, log, { ...state, history });
   const { kv, backend, v2, cluster } = state;
   // Pass the members from the backend, because `cluster` is still at the snapshot: later entries are replayed after the start.
   await host.beforeStart({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
+  const applying = createApplier(startup, state);
+  const node = startRaft(startup, log, { ...state, history });
   startup.cleanups.push(() => (host.disk instanceof AnchoredDisk ? host.disk.stopWaiting() : undefined));
   const witness = host.openWitness && (await host.openWitness(paths.memberDir));
   startup.cleanups.push(() => witness?.store.close());

@@ -1,6 +1,6 @@
 // Opens a member's WAL, or creates one when the member founds or joins a cluster.
 
-import { coverageMark, type Disk, FatalError, hex64 } from '@quorate/base';
+import { type Disk, FatalError, hex64 } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import {
@@ -12,7 +12,7 @@ import {
   type WalOptions,
 } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
+import { type NewIdentity, UnusableData } from '../../contracts/healing.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
@@ -20,9 +20,6 @@ import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice
 import { readLog } from '../../datadir/read-log.ts';
 import { discardRecord } from '../../datadir/record.ts';
 import { claimWal } from '../../datadir/restored-wal.ts';
-import { parseInitialCluster, verifyInitialCluster } from '../../state/membership/urls.ts';
-import { foundingOf } from './founding.ts';
-import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
 import type { Startup } from './startup.ts';
 
 /** The WAL and its contents. */
@@ -40,8 +37,8 @@ export interface OpenedLog {
   readonly wasTruncated?: boolean;
 }
 
-/** @throws FatalError (rejects): corrupt log, settings that do not fit, directory in use */
-export async function openLog(startup: Startup, snapshotter: Snapshotter): Promise<OpenedLog> {
+/** @throws FatalError: corrupt log, settings that do not fit, directory in use */
+export function openLog(startup: Startup, snapshotter: Snapshotter): OpenedLog {
   const { host, settings, paths } = startup;
   const { disk, logger, clock, observer } = host;
   let wasTruncated = false;
@@ -87,13 +84,13 @@ export async function openLog(startup: Startup, snapshotter: Snapshotter): Promi
     if (!isEmpty && settings.origin?.lacksStore === true) {
       throw new UnusableData('no store', `${paths.walDir} holds a WAL, but ${paths.dataDir} has no store`);
     }
-    if (host.discover !== undefined && !isEmpty) {
+    if (settings.discovery.kind !== 'none' && !isEmpty) {
       logger.warn('discovery is ignored since cluster already initialized; valid logs are found', {
         'wal-dir': paths.walDir,
       });
     }
     // The process exited between creating the WAL and writing its first entries: founding or joining resumes.
-    const identity = isEmpty ? await resumeAs(startup, nodeID, clusterID) : undefined;
+    const identity = isEmpty ? resumeAs(startup, nodeID, clusterID) : undefined;
     const { founding, remotes } = identity ?? { founding: undefined, remotes: [] };
     return {
       wal,
@@ -120,36 +117,9 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
   }
 }
 
-/** Whether the route surveys the peers for an empty member's identity. */
-function isDecided(origin: MemberOrigin | undefined): origin is MemberOrigin {
-  return origin !== undefined && origin.isAssigned !== true;
-}
-
-/** @param resuming whether an empty WAL exists */
-async function findIdentity(startup: Startup, resuming: boolean): Promise<NewIdentity> {
-  const { host, settings } = startup;
-  if (isDecided(settings.origin)) return decidedIdentity(startup, settings.origin);
-  const { clock, logger, inquirer } = host;
-  const seeker = { ...settings, ...(await host.discover?.(resuming)), clock, logger, inquirer };
-  const { name } = seeker;
-  const initial = parseInitialCluster(seeker.initialCluster);
-  if (seeker.initialClusterState === 'existing') {
-    // The advertised peer URLs are not compared with --initial-cluster, because the running cluster already has this member's.
-    verifyInitialCluster(initial, name, initial.get(name) ?? []);
-    const { memberId, clusterId, members } = await joinCluster(seeker, initial);
-    return { memberId, clusterId, founding: undefined, remotes: members };
-  }
-  const founding = await foundingOf(seeker);
-  await checkNotBootstrapped(seeker, initial, founding);
-  return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
-}
-
 /** @throws UnusableData if the route expected a WAL with entries */
-function decidedIdentity(
-  { host: { stagedIndex }, paths: { dataDir } }: Startup,
-  { identity }: MemberOrigin,
-): NewIdentity {
-  if (identity !== undefined) return identity;
+function decidedIdentity({ host: { stagedIndex }, paths: { dataDir }, settings }: Startup): NewIdentity {
+  if (settings.origin?.identity !== undefined) return settings.origin.identity;
   if ((stagedIndex?.position.index ?? 0) === 0)
     throw new UnusableData('blank', `${dataDir} holds no log entries`);
   throw new UnusableData(
@@ -158,20 +128,9 @@ function decidedIdentity(
   );
 }
 
-async function resumeAs(startup: Startup, memberId: bigint, clusterId: bigint): Promise<NewIdentity> {
-  const { host, settings, paths } = startup;
-  if (
-    settings.initialClusterState === 'existing' &&
-    host.discover === undefined &&
-    !isDecided(settings.origin)
-  ) {
-    // Membership was verified when the WAL was created. --initial-cluster may be out of date by now, and so may the member list
-    // of a peer that has just restarted.
-    const remotes = await joinedMembers({ ...settings, ...host }, clusterId);
-    coverageMark('a joined member restarts with an empty log');
-    return { memberId, clusterId, founding: undefined, remotes };
-  }
-  const identity = await findIdentity(startup, true);
+function resumeAs(startup: Startup, memberId: bigint, clusterId: bigint): NewIdentity {
+  const { host, paths } = startup;
+  const identity = decidedIdentity(startup);
   if (identity.founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(host.disk, paths));
   if (identity.memberId === memberId && identity.clusterId === clusterId) return identity;
   // A cluster's ID derives from its founders, so this WAL was begun by a sole founder, which no other member can know before its
@@ -185,14 +144,11 @@ async function resumeAs(startup: Startup, memberId: bigint, clusterId: bigint): 
   );
 }
 
-async function createLog(startup: Startup, walOptions: WalOptions): Promise<OpenedLog> {
+function createLog(startup: Startup, walOptions: WalOptions): OpenedLog {
   const { paths } = startup;
   const { disk, logger } = startup.host;
-  const { memberId, clusterId, founding, remotes } = await findIdentity(startup, false);
+  const { memberId, clusterId, founding, remotes } = decidedIdentity(startup);
   reportingDiskErrors(() => {
-    // Check again before discarding the record as a leftover, because a volume may have been mounted while the peers were asked.
-    if (Wal.exists(disk, paths.walDir))
-      throw new FatalError(`a WAL has appeared in ${paths.walDir} during the start; start this member again`);
     if (founding !== undefined) expectNoEarlierMember(disk, paths);
     const fields = discardRecord(disk, paths);
     if (fields.length > 0)

@@ -15,7 +15,7 @@ import { readCatalog, restorableRanges } from '../../maintenance/archive/catalog
 import { MemoryStore } from '../../maintenance/archive/stores/memory-store.ts';
 import { BackupDirectory } from '../../maintenance/backup/backup-directory.ts';
 import { BackupScheduler } from '../../maintenance/backup/scheduler.ts';
-import { noPeers } from '../../member/testing/bare-member.ts';
+import { founderOrigin, noPeers } from '../../member/testing/bare-member.ts';
 import { putOp, request } from '../../member/testing/fixtures.ts';
 import { PeerPort } from '../../peer/peer-port.ts';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
@@ -23,7 +23,7 @@ import { readAll } from '../../peer/snapshot-files/testing/fixtures.ts';
 import { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
 import { EtcdTransport } from '../../peer/transport.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
-import { urlsOf } from '../recover/running-quorum.ts';
+import { urlsOf } from '../decision/stored-data.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
 import { configOf, memberOf, outcomeOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { banner } from './banner.ts';
@@ -73,7 +73,7 @@ function setUp(t: TestContext, ...flags: string[]) {
     }),
     createNetwork: () => ({
       createTransport: () => noPeers,
-      inquirer: { members: async () => undefined },
+      askStanding: own.ask,
       links: { remotes: [], isConnected: () => false },
       peers: () => [],
       ...Object.fromEntries(
@@ -83,7 +83,7 @@ function setUp(t: TestContext, ...flags: string[]) {
   } as unknown as Platform;
   const parts = {
     ...createShared({ ...own, platform, metrics: createMetrics(), requestObserver: undefined }),
-    config,
+    config: { ...config, origin: config.origin ?? founderOrigin(config) },
   };
   const open = () =>
     RunningInstance.open(
@@ -184,7 +184,9 @@ test('damage raises the alarm, after which nothing is archived or backed up', as
 });
 
 test('a start that fails releases the directory, and only a joining member expects a store', async (t) => {
-  const { open, store, steps, disk, paths } = setUp(t, '--initial-cluster-state=existing');
+  const { open, store, steps, disk, paths, parts } = setUp(t);
+  const identity = { memberId: 1n, clusterId: 9n, founding: undefined, remotes: [] };
+  parts.config.origin = { identity, foundedWith: [] };
   store.ready = () => assert.fail('unreadable');
   disk.removeTree(paths.walDir);
   for (const isEmpty of [true, false]) {
@@ -294,8 +296,7 @@ test('a recovered member does not start beside a running majority of its former 
   const network = parts.platform.createNetwork(parts.config, parts.logger);
   parts.platform.createNetwork = () => ({
     ...network,
-    inquirer: { members: async () => ({ clusterId: 9n, members }) } as never,
-    askStanding: async () => ({ kind: 'silent', reason: '' }),
+    askStanding: async () => ({ kind: 'silent', reason: '', roster: { clusterId: 9n, members } }),
   });
   writeWal(1n, foundingEntries(members.slice(0, 1)));
   updateRecord(disk, paths, { formerPeers: urlsOf(members) });

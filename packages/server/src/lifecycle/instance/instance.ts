@@ -179,7 +179,7 @@ export class RunningInstance implements Instance {
     const network = this.#network;
     // An empty member that joins gets all its data from the leader, and the start is idle anyway, so prepare to receive a store.
     const { identity } = config.origin ?? {};
-    const joins = identity ? identity.founding === undefined : config.initialClusterState === 'existing';
+    const joins = identity !== undefined && identity.founding === undefined;
     if (joins && platform.disk.stat(this.#paths.walDir) === undefined) network.expectStore();
     if (config.archive !== undefined)
       this.#archive = prepareArchive(this.#parts, config.archive, logger.named('server/archive'));

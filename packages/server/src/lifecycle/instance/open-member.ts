@@ -5,13 +5,10 @@ import { checkInitially } from '../../maintenance/corruption/initial-check.ts';
 import type { MemberHost } from '../../member/host.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/timeouts.ts';
-import { createDiscovery } from '../../peer/discovery/discover.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
 import { createMember } from '../bootstrap/create-member.ts';
-import { checkFirstStart, type FirstStartParts } from '../recover/first-start.ts';
-import { checkSeparateRestores } from '../recover/separate-restores.ts';
+import { checkStart, type StartParts } from '../check-start.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
-import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
@@ -52,12 +49,10 @@ export async function openMember(
     },
     received,
   );
-  const discover = createDiscovery(config, { clock, logger: logger.named('server/discovery') });
   const { witnessUrl } = config;
   const host: MemberHost = {
     ...callbacks,
     ...sizes?.member,
-    discover,
     stagedIndex,
     openWitness:
       witnessUrl === undefined ? undefined : (memberDir) => platform.openWitness(witnessUrl, memberDir),
@@ -68,22 +63,18 @@ export async function openMember(
     logger: logger.named('server/member'),
     observer: metrics.memberObserver,
     createTransport: (receiver, cluster) => network.createTransport(receiver, cluster),
-    inquirer: network.inquirer,
     openBackend: (directory, options) => store.open(directory, options, (error) => damage.found(error)),
     beforeStart: async (starting) => {
-      const parts: FirstStartParts = {
+      const parts: StartParts = {
         disk,
         paths: dataPaths(config.dataDir, config.walDir),
-        inquirer: network.inquirer,
         clock,
         logger: logger.named('server/lifecycle'),
         signal,
-        peerURLs: config.initialAdvertisePeerUrls,
-        listed: listedUrls(config.initialCluster),
-        ask: (urls) => network.askStanding(urls),
+        ask: (urls, timeoutMs) => network.askStanding(urls, timeoutMs),
+        announce: () => network.announceRestore(),
       };
-      await checkSeparateRestores(parts, config, starting.members, () => network.announceRestore());
-      await checkFirstStart(parts, starting.members);
+      await checkStart(parts, config, starting);
       if (config.initialCorruptCheck)
         await checkInitially(starting, { ...hashing, logger: logger.named('server/corruption') });
     },

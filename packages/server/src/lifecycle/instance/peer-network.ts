@@ -20,7 +20,6 @@ import { PeerHttpClient } from '../../peer/http/client.ts';
 import type { Identity } from '../../peer/http/headers.ts';
 import { HEAL_PATH } from '../../peer/http/paths.ts';
 import { PeerPort } from '../../peer/peer-port.ts';
-import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { type AskHash, createHashAsker } from '../../peer/requests/hash.ts';
 import { askStanding, respondWithStanding } from '../../peer/requests/healing.ts';
 import type { HealingService } from '../../peer/requests/healing-service.ts';
@@ -97,14 +96,14 @@ export class PeerNetwork {
     });
   };
 
-  /** See `checkSeparateRestores`. */
+  /** See `StartParts.announce`. */
   announceRestore(): string {
     this.#restoreToken = randomUUID();
     return this.#restoreToken;
   }
 
-  askStanding(peerURLs: readonly string[]): Promise<Standing> {
-    return askStanding(this.#client, peerURLs);
+  askStanding(peerURLs: readonly string[], timeoutMs?: number): Promise<Standing> {
+    return askStanding(this.#client, peerURLs, timeoutMs);
   }
 
   #recovery(): SurvivorPosition | undefined {
@@ -114,10 +113,6 @@ export class PeerNetwork {
       // The start reports an unreadable data directory.
       return undefined;
     }
-  }
-
-  get inquirer() {
-    return createInquirer(this.#client, this.#logger);
   }
 
   /** Creates the transport of the member that is being created. */

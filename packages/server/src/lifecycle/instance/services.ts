@@ -10,7 +10,7 @@ import { GoComparison } from '../../maintenance/corruption/go-comparison.ts';
 import { GoDisputes } from '../../maintenance/corruption/go-disputes.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/timeouts.ts';
-import { ownFormerPeers } from '../recover/first-start.ts';
+import { ownFormerPeers } from '../decision/first-start.ts';
 import { retireFormerRecord } from '../recover/retire-record.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';

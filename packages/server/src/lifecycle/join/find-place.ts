@@ -4,32 +4,40 @@
 import { AssertionError, assert, DiskError, FatalError, hex64 } from '@quorate/base';
 import { type StoredHistory, Wal } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
-import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
-import { hasData, reportingDiskErrors } from '../../datadir/data-dir.ts';
-import { sharesUrl } from '../../datadir/evidence/authority.ts';
+import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
+import { diagnosisOf, foundingOrigin, RelocatedData } from '../../contracts/healing.ts';
+import { hasData, hasStore, reportingDiskErrors } from '../../datadir/data-dir.ts';
+import { hasStarted, sharesUrl } from '../../datadir/evidence/authority.ts';
 import { permit } from '../../datadir/evidence/gate.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { clearAdvice, readRecordIfIntact } from '../../datadir/record.ts';
 import { RESOLVE_TIMEOUT_MS } from '../../peer/discovery/limits.ts';
+import { decide } from '../decision/decide.ts';
+import {
+  type Decision,
+  type Enrolment,
+  isRunning,
+  type Observation,
+  type Peer,
+} from '../decision/observation.ts';
+import { Trust } from '../decision/trust.ts';
 import {
   ARCHIVE_CHECK_MS,
   CALLER_MEMORY_MS,
-  FOREIGN_DATA_WAIT_MS,
+  DISTANT_PEER_TIMEOUT_MS,
   LISTEN_MS,
   MAX_LEARNED_PEERS,
+  PATIENCE_MS,
 } from '../limits.ts';
 import { checkRoomBeside, setAside, watchAbsentFiles } from '../local-data.ts';
 import type { RouteParts, Seeds } from '../parts.ts';
 import { surveyMember, surveyWrites } from '../recover/survey.ts';
 import { survivorChoice } from '../recover/survivor-watch.ts';
 import { RetryPacer } from '../retry-pacer.ts';
-import { decide } from './decide.ts';
 import { addLearner } from './engine.ts';
 import { isCopy } from './home.ts';
+import { discardJoin, readJoinRecord, writeJoinRecord } from './join-record.ts';
 import { isJoining, knownPeers, rememberPeers } from './known-peers.ts';
-import type { Decision, Observation, Peer } from './observation.ts';
-import { Trust } from './trust.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
 
@@ -49,7 +57,11 @@ export async function findPlace(
   const isBlank = unusable === undefined || unusable.trouble === 'blank';
   if (!isBlank && unusable.trouble !== 'relocated')
     logger.warn('self-heal: this member needs a new identity', { error: diagnosisOf(unusable) });
-  const origin = await new Search(parts, isBlank ? undefined : unusable).run(signal);
+  const held =
+    unusable?.trouble === 'blank' && Wal.exists(disk, paths.walDir)
+      ? surveyMember(disk, paths.dataDir, paths.walDir)
+      : undefined;
+  const origin = await new Search(parts, isBlank ? undefined : unusable, held).run(signal);
   if (origin?.identity === undefined) {
     state.enter('checking', 'this member restarts on its data');
     return origin;
@@ -58,12 +70,7 @@ export async function findPlace(
   assert(founding === undefined || isBlank, 'a member with data never founds a cluster');
   if (founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(disk, paths));
   // Keep a WAL without entries if it has the same member ID, because it may still hold this member's vote.
-  const resumes =
-    !parts.mayReplace ||
-    (isBlank &&
-      founding === undefined &&
-      Wal.exists(disk, paths.walDir) &&
-      surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId);
+  const resumes = !parts.mayReplace || (founding === undefined && held?.memberId === memberId);
   // The data is set aside only now that the cluster has committed this member's new identity.
   if (!resumes && hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
@@ -77,6 +84,7 @@ export async function findPlace(
 class Search {
   readonly #parts: RouteParts;
   readonly #unusable: UnusableData | undefined;
+  readonly #held: OpenedIdentity | undefined;
   readonly #stored: StoredHistory | undefined;
   readonly #token: string;
   readonly #pacer: RetryPacer;
@@ -96,9 +104,10 @@ class Search {
   /** The last writes in this member's WAL. They are read once, and only if a peer has reported a recovery. */
   #log: Pick<Observation, 'writes'> | undefined;
 
-  constructor(parts: RouteParts, unusable: UnusableData | undefined) {
+  constructor(parts: RouteParts, unusable: UnusableData | undefined, held: OpenedIdentity | undefined) {
     this.#parts = parts;
     this.#unusable = unusable;
+    this.#held = held;
     this.#stored = unusable && readRecordIfIntact(parts.disk, parts.paths)?.history;
     const source = unusable instanceof RelocatedData ? unusable.members.map(({ peerURLs }) => peerURLs) : [];
     const { confirmed, candidates } = knownPeers(parts);
@@ -172,22 +181,24 @@ class Search {
   async #readSeeds(): Promise<Seeds> {
     const { network, peerURLs, mayReplace } = this.#parts;
     try {
-      return await network.seeds();
+      return await network.seeds({ isEmpty: this.#unusable === undefined });
     } catch (error) {
       if (mayReplace) throw error;
       const { message } = error as Error;
       if (this.#unusable !== undefined) return { ownUrls: peerURLs, others: [], plan: message };
-      throw this.#pacer.waitedMs >= RESOLVE_TIMEOUT_MS ? new FatalError(message, { cause: error }) : error;
+      if (error instanceof FatalError || this.#pacer.waitedMs < RESOLVE_TIMEOUT_MS) throw error;
+      throw new FatalError(message, { cause: error });
     }
   }
 
   async #survey(hasListened: boolean): Promise<Observation> {
-    const { name, peerURLs, network, clock } = this.#parts;
+    const { name, peerURLs, network, clock, mayReplace, mayFound } = this.#parts;
+    const wasAdded = !mayReplace && !mayFound && this.#unusable === undefined;
     const seeds = await this.#readSeeds();
     this.#seeds = seeds;
     const previous = this.#peers;
     const targets: Omit<Peer, 'standing'>[] = [
-      { role: 'own', urls: [...new Set([...seeds.ownUrls, ...peerURLs])] },
+      { role: 'own', urls: wasAdded ? seeds.ownUrls : [...new Set([...seeds.ownUrls, ...peerURLs])] },
       ...seeds.others.map((urls) => ({ role: 'founder' as const, urls })),
     ];
     for (const [key, atMs] of this.#callers)
@@ -197,10 +208,14 @@ class Search {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
         targets.push({ role: 'hearsay', urls });
     }
+    const isDistant = wasAdded && previous.length > 0 && !previous.some(isRunning);
     // A sole founder may advertise a URL that leads elsewhere, because nobody dials it.
     const surveyed = await Promise.all(
-      (this.#parts.mayReplace || targets.length > 1 ? targets : []).map(async (target): Promise<Peer> => {
-        const standing = await network.ask(target.urls);
+      (mayReplace || wasAdded || targets.length > 1 ? targets : []).map(async (target): Promise<Peer> => {
+        const standing = await network.ask(
+          target.urls,
+          isDistant && target.role !== 'own' ? DISTANT_PEER_TIMEOUT_MS : undefined,
+        );
         if (standing.kind !== 'silent') return { ...target, standing };
         const before = previous.find(({ urls }) => sharesUrl(urls, target.urls));
         const lastResponse = before?.standing.kind === 'silent' ? before.lastResponse : before?.standing;
@@ -212,7 +227,7 @@ class Search {
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
-    const { disk, paths, maxLearners } = this.#parts;
+    const { disk, paths, maxLearners, clusterVersionLimit } = this.#parts;
     const isRecovered = peers.some(({ standing }) => standing.kind === 'member' && standing.recoveryPoints);
     // A WAL without a store is not searched for unrecovered writes. Its history is unknown, and an operator may have moved the
     // data directory aside to discard those writes.
@@ -222,8 +237,12 @@ class Search {
     const own = {
       ...this.#log,
       choice: survivorChoice(paths, this.#stored?.history.id, 'recovered', histories),
-      mayReplace: this.#parts.mayReplace,
+      mayReplace,
+      mayFound,
       maxLearners,
+      clusterVersionLimit,
+      enrolment: seeds.roster && this.#enrolment(seeds.roster),
+      held: this.#held,
       name,
       token: this.#token,
       unusable: this.#unusable,
@@ -232,12 +251,17 @@ class Search {
       clearHome: clearAdvice(this.#parts.paths, 'home'),
       formerId: this.#stored?.memberId,
       isJoining: isJoining(this.#parts),
-      wasAdded: !this.#parts.mayFound,
-      hasWaited: this.#pacer.waitedMs >= FOREIGN_DATA_WAIT_MS,
+      hasWaited: this.#pacer.waitedMs >= PATIENCE_MS,
       dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
     return { ...own, peers, previous, hasListened, archive: this.#archive };
+  }
+
+  #enrolment(roster: Enrolment['roster']): Enrolment {
+    const { disk, paths } = this.#parts;
+    const files = Wal.exists(disk, paths.walDir) ? 'log' : hasStore(disk, paths) ? 'store' : 'none';
+    return { roster, unfinished: readJoinRecord(paths), files, dataDir: paths.dataDir };
   }
 
   /** Makes the member promote itself. A learner that an operator has added and started in etcd's way is left to that operator. */
@@ -252,16 +276,21 @@ class Search {
 
   async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
     switch (decision.action) {
-      case 'found': {
-        const { cluster: founding, foundedWith } = decision;
-        const { clusterId, local } = founding;
-        this.#parts.logger.info('founding a new cluster', { 'cluster-id': hex64(clusterId) });
-        return { identity: { memberId: local.id, clusterId, founding, remotes: [] }, foundedWith };
-      }
+      case 'found':
+        this.#parts.logger.info('founding a new cluster', {
+          'cluster-id': hex64(decision.cluster.clusterId),
+        });
+        return foundingOrigin(decision.cluster, decision.foundedWith);
       case 'join':
         return this.#join(decision);
       case 'take place':
         return this.#takePlace(decision);
+      case 'resume':
+        return this.#enter(decision.identity, decision.members);
+      case 'discard':
+        permit(this.#parts.logger, decision.proof);
+        discardJoin(this.#parts.paths);
+        return undefined;
       case 'restart':
         if (decision.proof !== undefined) permit(this.#parts.logger, decision.proof);
         return RESTART;
@@ -279,7 +308,7 @@ class Search {
         return undefined;
       case 'exit':
         // Delay the exit, because the other empty members need this one's response to reach the same conclusion.
-        if (this.#unusable === undefined) await this.#pacer.pause(2 * LISTEN_MS);
+        if (this.#unusable === undefined && this.#parts.mayFound) await this.#pacer.pause(2 * LISTEN_MS);
         throw new FatalError(decision.reason);
     }
   }
@@ -311,11 +340,17 @@ class Search {
       permit(logger, keepsData);
     }
     if (place.isLearner) this.#recordJoin(place);
-    logger.info('taking the place that the cluster lists for this member', {
-      'local-member-id': hex64(place.id),
-    });
-    const { clusterId, members: remotes } = via.standing;
-    return { identity: { memberId: place.id, clusterId, founding: undefined, remotes }, foundedWith: [] };
+    const fields = { 'local-member-id': hex64(place.id) };
+    if (hasStarted(place))
+      logger.warn('this member has been started before; rejoining without its previous data', fields);
+    else logger.info('taking the place that the cluster lists for this member', fields);
+    return this.#enter({ memberId: place.id, clusterId: via.standing.clusterId }, via.standing.members);
+  }
+
+  #enter({ memberId, clusterId }: OpenedIdentity, remotes: readonly ClusterMember[]): MemberOrigin {
+    const { paths } = this.#parts;
+    if (this.#seeds?.roster && !readJoinRecord(paths)) writeJoinRecord(paths, { memberId, clusterId });
+    return { identity: { memberId, clusterId, founding: undefined, remotes }, foundedWith: [] };
   }
 
   async #join({
@@ -323,14 +358,14 @@ class Search {
     replaces,
     setAside: keepsData,
   }: Extract<Decision, { action: 'join' }>): Promise<MemberOrigin> {
-    const { network, logger, disk, paths } = this.#parts;
+    const { network, logger, disk, paths, mayReplace } = this.#parts;
     const { ownUrls } = this.#seeds as Seeds;
     const peer = via[this.#attempts++ % via.length]!;
     const failed = (what: string) => (error: Error) => {
-      throw new Error(`cannot ${what}: ${error.message}`);
+      throw error instanceof FatalError ? error : new Error(`cannot ${what}: ${error.message}`);
     };
     if (this.#unusable !== undefined) checkRoomBeside(disk, paths);
-    this.#recordJoin(peer.standing.members.find(({ id }) => id === replaces[0]?.id));
+    if (mayReplace) this.#recordJoin(peer.standing.members.find(({ id }) => id === replaces[0]?.id));
     // Remove the old identity first, so that the quorum never counts both identities.
     for (const removal of replaces) {
       const { id } = removal;
@@ -345,9 +380,10 @@ class Search {
       (change) => network.change(peer, change),
       ownUrls,
     ).catch(failed('add this member as a learner'));
-    logger.info('self-heal: added this member as a learner', { 'local-member-id': hex64(memberId) });
-    if (hasData(disk, paths)) permit(logger, keepsData);
-    const { clusterId } = peer.standing;
-    return { identity: { memberId, clusterId, founding: undefined, remotes }, foundedWith: [] };
+    logger.info(`${mayReplace ? 'self-heal: ' : ''}added this member as a learner`, {
+      'local-member-id': hex64(memberId),
+    });
+    if (keepsData !== undefined && hasData(disk, paths)) permit(logger, keepsData);
+    return this.#enter({ memberId, clusterId: peer.standing.clusterId }, remotes);
   }
 }

@@ -1,50 +1,71 @@
 // The real network of a member that looks for its place: DNS, the peers' ports, and this member's own ports while it waits.
-import { assert, hex64, parseHex64 } from '@quorate/base';
+import { assert, FatalError, hex64, parseHex64, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
+import { Wal } from '@quorate/storage';
 import type { HttpHandler } from '@quorate/wire';
 import type { Metrics } from '../../api/ops/metrics.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
-import type { JoinCredentials } from '../../config/join-settings.ts';
 import { peerRoutesOf } from '../../config/pinned-paths.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
+import type { DiscoveredCluster } from '../../contracts/startup.ts';
 import { dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
+import { createDiscovery } from '../../peer/discovery/discover.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { headerText, senderOf } from '../../peer/http/headers.ts';
 import { HEAL_PATH } from '../../peer/http/paths.ts';
 import { fail } from '../../peer/http/respond.ts';
 import { askStanding, requestChange, respondWithStanding } from '../../peer/requests/healing.ts';
+import { parseMemberUrls } from '../../state/membership/urls.ts';
+import type { RunningPeer } from '../decision/observation.ts';
+import { listedIn } from '../instance/membership-warning.ts';
 import { type PortParts, Ports } from '../instance/ports.ts';
-import type { HealNetwork, Reception } from '../parts.ts';
+import type { HealNetwork, Reception, Seeds } from '../parts.ts';
+import { NotYet } from './engine.ts';
 import { JoinClient } from './join-client.ts';
-import type { RunningPeer } from './observation.ts';
 import { readSeeds } from './seeds.ts';
 
 export class RealHealNetwork implements HealNetwork {
   readonly #parts: PortParts & { readonly metrics: Metrics };
-  /** Only --self-heal has them, and changes the membership. */
-  readonly #credentials: JoinCredentials | undefined;
   readonly #client: PeerHttpClient;
+  /** For the client URLs of --join. */
+  readonly #joinClient: JoinClient | undefined;
+  #discovered: DiscoveredCluster | undefined;
   #changes = 0;
 
-  constructor(parts: PortParts & { readonly metrics: Metrics }, credentials: JoinCredentials | undefined) {
+  constructor(parts: PortParts & { readonly metrics: Metrics }) {
     const { config, tls } = parts;
     this.#parts = parts;
-    this.#credentials = credentials;
     this.#client = new PeerHttpClient(tls.toPeers, peerRoutesOf(config), config.memberLocalAddress);
+    this.#joinClient = config.join && new JoinClient(config.join);
   }
 
-  seeds() {
-    return readSeeds(this.#parts.config);
+  async seeds({ isEmpty } = { isEmpty: false }): Promise<Seeds> {
+    const { config, logger } = this.#parts;
+    if (!isEmpty) return readSeeds(config);
+    if (this.#joinClient !== undefined) return joinSeeds(this.#joinClient, config.initialAdvertisePeerUrls);
+    const discover = createDiscovery(config, {
+      clock: systemClock,
+      logger: logger.named('server/discovery'),
+    });
+    this.#discovered ??= await discover?.(
+      Wal.exists(nodeDisk, dataPaths(config.dataDir, config.walDir).walDir),
+    );
+    const wasAdded = config.initialClusterState === 'existing' && config.selfHeal === undefined;
+    return readSeeds({ ...config, ...this.#discovered, wasAdded });
   }
 
-  ask(peerURLs: readonly string[]) {
-    return askStanding(this.#client, peerURLs);
+  ask(peerURLs: readonly string[], timeoutMs?: number) {
+    return askStanding(this.#client, peerURLs, timeoutMs);
   }
 
   change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]> {
     const { urls, standing } = via;
+    if (this.#joinClient !== undefined)
+      return this.#joinClient.change(change).catch((cause: Error) => {
+        throw cause instanceof NotYet ? cause : new FatalError(cause.message, { cause });
+      });
     if (!standing.acceptsChanges) return this.#changeAsClient(via, change);
     return requestChange(this.#client, urls[this.#changes++ % urls.length]!, standing.clusterId, change);
   }
@@ -53,17 +74,18 @@ export class RealHealNetwork implements HealNetwork {
     { urls, standing }: RunningPeer,
     change: RosterChange,
   ): Promise<readonly ClusterMember[]> {
-    assert(this.#credentials !== undefined, 'only --self-heal changes the membership');
+    const credentials = this.#parts.config.selfHeal?.credentials;
+    assert(credentials !== undefined, 'only --self-heal and --join change the membership');
     const { members, clusterId } = standing;
     const responder = members.filter(({ peerURLs }) => sharesUrl(peerURLs, urls));
     // The URLs come from a peer that may not be authenticated, so with a CA the password goes only to verified servers.
-    const needsTls = this.#credentials.caFile !== '' && this.#credentials.user !== '';
+    const needsTls = credentials.caFile !== '' && credentials.user !== '';
     const endpoints = (responder.length > 0 ? responder : members)
       .flatMap(({ clientURLs }) => clientURLs)
       .filter((url) => !needsTls || /^\w+s:/.test(url));
     if (endpoints.length === 0)
       throw new Error(`${urls} advertises no client URL${needsTls ? ' with TLS' : ''}`);
-    const client = new JoinClient({ ...this.#credentials, endpoints });
+    const client = new JoinClient({ ...credentials, endpoints });
     // An advertised URL such as localhost:2379 may lead to another cluster from here.
     const reached = (await client.list()).clusterId;
     if (reached !== clusterId) throw new Error(`${endpoints} belongs to another cluster, ${hex64(reached)}`);
@@ -72,6 +94,7 @@ export class RealHealNetwork implements HealNetwork {
 
   async listen(reception: Reception): Promise<() => void> {
     const { config, metrics } = this.#parts;
+    if (foundsAtOnce(config)) return () => {};
     const ports = new Ports(this.#parts);
     try {
       await ports.open(
@@ -92,6 +115,21 @@ export class RealHealNetwork implements HealNetwork {
   disconnect(): void {
     this.#client.close();
   }
+}
+
+/** A sole founder asks nobody and waits for nothing, so only its member opens the ports and locks the directory. */
+function foundsAtOnce({ selfHeal, join, archive, discovery, initialCluster }: PortParts['config']): boolean {
+  return !(selfHeal || join || archive) && discovery.kind === 'none' && listedIn(initialCluster).size <= 1;
+}
+
+async function joinSeeds(client: JoinClient, advertised: readonly string[]): Promise<Seeds> {
+  const ownUrls = parseMemberUrls(advertised);
+  const roster = await client
+    .list()
+    .catch((error: Error) => ({ problem: error.message, isPermanent: !(error instanceof NotYet) }));
+  const listed = 'members' in roster ? roster.members.map(({ peerURLs }) => peerURLs) : [];
+  const others = listed.filter((urls) => !sharesUrl(urls, ownUrls));
+  return { ownUrls, others, plan: 'this member joins a cluster', roster };
 }
 
 function waitingHandler(reception: Reception): HttpHandler {

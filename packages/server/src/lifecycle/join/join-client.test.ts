@@ -102,10 +102,10 @@ test('--self-heal changes no other cluster through a client URL, and sends no pa
   const { calls } = setUp(t);
   const members = [memberOf(2, { clientURLs: [PLAIN] }), memberOf(3, { clientURLs: [SECURE] })];
   const remove = (clusterId: bigint, credentials = {}, id = 2) =>
-    new RealHealNetwork({ config: {}, tls: { toPeers: clientTls({}) } } as never, {
-      ...CREDENTIALS,
-      ...credentials,
-    }).change(
+    new RealHealNetwork({
+      config: { selfHeal: { credentials: { ...CREDENTIALS, ...credentials } } },
+      tls: { toPeers: clientTls({}) },
+    } as never).change(
       {
         role: 'founder',
         urls: peerUrlsOf(id),
@@ -127,12 +127,13 @@ test('a waiting process holds its directory and its peer port, tells its standin
   const own = testProcess(t);
   const [url, clientUrl] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
   const config = configOf(
+    '--self-heal',
     `--data-dir=${own.paths.dataDir}`,
     `--listen-peer-urls=${url}`,
     `--listen-client-urls=${clientUrl}`,
     `--advertise-client-urls=${clientUrl}`,
   );
-  const network = new RealHealNetwork({ ...own, config, tls: {}, metrics: {} } as never, CREDENTIALS);
+  const network = new RealHealNetwork({ ...own, config, tls: {}, metrics: {} } as never);
   const client = new PeerHttpClient(undefined);
   t.after(() => [client.close(), network.disconnect()]);
   const callers: unknown[] = [];

@@ -4,16 +4,11 @@ import { type Member, type MethodInfo, services } from '@quorate/proto';
 import { type ClientTlsOptions, clientTls } from '@quorate/tls';
 import type { JoinCredentials } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { RosterChange } from '../../contracts/healing.ts';
+import type { Roster, RosterChange } from '../../contracts/healing.ts';
 import { RegistryUnavailable } from '../../peer/discovery/failures.ts';
 import { V3Client } from '../../peer/discovery/v3-client.ts';
 import { NotYet } from './engine.ts';
 import { diagnose } from './join-diagnosis.ts';
-
-export interface Roster {
-  readonly clusterId: bigint;
-  readonly members: readonly ClusterMember[];
-}
 
 type JoinTarget = JoinCredentials & { readonly endpoints: readonly string[] };
 

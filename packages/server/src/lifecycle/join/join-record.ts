@@ -5,29 +5,25 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { hex64 } from '@quorate/base';
 import { nodeDisk, rmSync } from '@quorate/host';
+import type { OpenedIdentity } from '../../contracts/healing.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { JoinFile } from '../../datadir/join-file.ts';
 import { discardRecord } from '../../datadir/record.ts';
 
-export interface JoinRecord {
-  readonly clusterId: bigint;
-  readonly memberId: bigint;
-}
-
 const RECORD_NAME = /^joining-([0-9a-f]+)-([0-9a-f]+)$/;
 
 const list = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
-const fileOf = (paths: DataPaths, { clusterId, memberId }: JoinRecord): JoinFile =>
+const fileOf = (paths: DataPaths, { clusterId, memberId }: OpenedIdentity): JoinFile =>
   new JoinFile(nodeDisk, paths, `joining-${hex64(clusterId)}-${hex64(memberId)}`);
 
-export function readJoinRecord({ dataDir }: DataPaths): JoinRecord | undefined {
+export function readJoinRecord({ dataDir }: DataPaths): OpenedIdentity | undefined {
   const match = list(dataDir)
     .map((name) => RECORD_NAME.exec(name))
     .find(Boolean);
   return match ? { clusterId: BigInt(`0x${match[1]}`), memberId: BigInt(`0x${match[2]}`) } : undefined;
 }
 
-export function writeJoinRecord(paths: DataPaths, record: JoinRecord): void {
+export function writeJoinRecord(paths: DataPaths, record: OpenedIdentity): void {
   fileOf(paths, record).write('');
 }
 
@@ -39,10 +35,6 @@ export function deleteJoinRecord(paths: DataPaths): void {
 export async function deleteJoinRecordInBackground(paths: DataPaths): Promise<void> {
   const record = readJoinRecord(paths);
   if (record !== undefined) await fileOf(paths, record).removeInBackground();
-}
-
-export function hasStoredData({ snapDir }: DataPaths): boolean {
-  return list(snapDir).some((name) => /^db|\.snap/.test(name));
 }
 
 /** Deletes what a removed learner received. The record goes last, so that a crash repeats this. */

@@ -7,15 +7,17 @@ import { type TestContext, test } from 'node:test';
 import { combinations } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type ClusterMember, Wal } from '@quorate/storage';
+import { clientTls } from '@quorate/tls';
 import type { JoinSettings } from '../../config/join-settings.ts';
-import type { ServerConfig } from '../../config/server-config.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
+import { hasStore } from '../../datadir/data-dir.ts';
 import type { RunningInstance } from '../instance/instance.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt } from '../route.ts';
-import { historyOf, memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
+import { historyOf, memberOf, peerUrlsOf, standingOf, testProcess } from '../testing/fixtures.ts';
+import { RealHealNetwork } from './heal-network.ts';
 import { JoinClient } from './join-client.ts';
-import { hasStoredData, readJoinRecord, writeJoinRecord } from './join-record.ts';
+import { readJoinRecord, writeJoinRecord } from './join-record.ts';
 import { joinRoute } from './join-route.ts';
 
 const RECORD = { clusterId: 9n, memberId: 7n };
@@ -55,14 +57,13 @@ function setUp(t: TestContext, ...listed: ClusterMember[]) {
     wasDialledBy: () => cluster.dials,
   } as unknown as RunningInstance;
   const failures: unknown[] = [];
-  const config = {
-    name: 'm1',
-    dataDir: own.paths.dataDir,
-    initialAdvertisePeerUrls: peerUrlsOf(1),
-    initialCluster: 'as configured',
-  } as unknown as ServerConfig;
   const settings = { endpoints: ['http://127.0.0.1:1'], timeoutMs: 60_000 } as unknown as JoinSettings;
-  const route = () => joinRoute({ ...own, config, settings });
+  const config = { join: settings, initialAdvertisePeerUrls: own.peerURLs };
+  const network = new RealHealNetwork({ config, tls: { toPeers: clientTls({}) } } as never);
+  Object.assign(network, { ask: own.ask, listen: async () => () => {} });
+  own.standings.set(2, standingOf(cluster.members, { clusterVersion: '3.7.0' }));
+  const permits = { mayReplace: false, mayFound: false, archiveHoldsData: undefined };
+  const route = () => joinRoute({ ...own, ...permits, network }, settings);
   return {
     ...own,
     route,
@@ -87,7 +88,7 @@ function setUp(t: TestContext, ...listed: ClusterMember[]) {
     },
     kept: (): boolean[] => [
       Wal.exists(own.disk, own.paths.walDir),
-      hasStoredData(own.paths),
+      hasStore(own.disk, own.paths),
       own.record().history !== undefined,
     ],
   };
@@ -97,9 +98,10 @@ test('a join adds a learner, or takes the one that it added before a crash, and 
   for (const listed of [[], [learner()]]) {
     const { begin, cluster, paths, state, instance } = setUp(t, ...listed);
     const attempt = await begin();
-    assert.deepEqual(attempt.settings, {
-      initialClusterState: 'existing',
-      initialCluster: `2=${peerUrlsOf(2)},m1=${peerUrlsOf(1)}`,
+    assert.deepEqual(attempt.settings.origin?.identity, {
+      ...RECORD,
+      founding: undefined,
+      remotes: cluster.members,
     });
     assert.deepEqual(
       [readJoinRecord(paths), cluster.changes.length, state.name, state.reason],
@@ -115,12 +117,24 @@ test("a join takes nobody's name, URL or data", async (t) => {
   for (const fields of [{ name: 'other' }, { isLearner: false }, { peerURLs: [1, 4].flatMap(peerUrlsOf) }])
     await assert.rejects(setUp(t, learner(fields)).begin(), /member 7 already has this --initial-advertise/);
   await assert.rejects(setUp(t, memberOf(7, { name: 'm1' })).begin(), /member 7 already has this --name/);
+  const sole = setUp(t);
+  sole.cluster.members = [memberOf(2, { peerURLs: peerUrlsOf(1) })];
+  await assert.rejects(sole.begin(), /member 2 already has this --initial-advertise/);
   const { begin, route, paths, receive, kept, cluster } = setUp(t);
   writeFileSync(paths.boltPath, '');
   await assert.rejects(begin(), /holds data without a WAL/);
   receive();
   assert.equal(route(), undefined);
   assert.deepEqual([kept(), cluster.changes], [[true, true, true], []]);
+});
+
+test('a join adds no learner to a cluster whose peer ports are closed, or whose version it cannot run', async (t) => {
+  const { begin, standings, cluster } = setUp(t);
+  standings.set(2, { kind: 'silent', reason: 'closed', sign: 'refused' });
+  await assert.rejects(begin(), /cannot fetch cluster info from peer urls/);
+  standings.set(2, standingOf(cluster.members, { clusterVersion: '2.3.0' }));
+  await assert.rejects(begin(), /incompatible with current running cluster/);
+  assert.deepEqual(cluster.changes, []);
 });
 
 test('an unfinished join is discarded only if its own cluster says that it no longer lists the member', async (t) => {
@@ -136,7 +150,7 @@ test('an unfinished join is discarded only if its own cluster says that it no lo
     const others = [join(paths.walDir, 'notes'), join(paths.snapDir, 'lock')];
     for (const path of others) writeFileSync(path, '');
     if (response === 'foreign') await assert.rejects(begin(), /unfinished join of cluster 9, not 8/);
-    else assert.equal((await begin()).settings.initialCluster === 'as configured', cluster.isDown);
+    else assert.equal((await begin()).settings.origin?.identity?.remotes.length === 0, cluster.isDown);
     const stays = isListed || response !== 'own';
     assert.deepEqual([...kept(), logged(/evidence discard/) === 0], [stays, stays, stays, stays]);
     assert.ok(others.every(existsSync));

@@ -1,45 +1,30 @@
-// --join: one attempt through the client API of a running cluster, which is rolled back if it fails or takes too long.
+// --join permits one attempt to add this member through the client API of a running cluster. `findPlace` makes it, as for any other
+// empty member. This route adds a deadline, and rolls the attempt back if it fails.
 
-import { FatalError, hex64, systemClock } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
+import { FatalError, hex64 } from '@quorate/base';
 import { Wal } from '@quorate/storage';
-import type { ServerConfig } from '../../config/index.ts';
 import type { JoinSettings } from '../../config/join-settings.ts';
-import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { Logger } from '../../contracts/logger.ts';
-import { type DataPaths, dataPaths, lockDataDir, makeDataDirs } from '../../datadir/data-dir.ts';
+import type { MemberOrigin } from '../../contracts/healing.ts';
+import { lockDataDir, makeDataDirs } from '../../datadir/data-dir.ts';
 import { objectionTo, permit } from '../../datadir/evidence/gate.ts';
 import type { RunningInstance } from '../instance/instance.ts';
+import type { RouteParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Route } from '../route.ts';
-import type { LifecycleState } from '../state.ts';
-import { addLearner, NotYet, promote, retry, unreachable } from './engine.ts';
-import { JoinClient, type Roster } from './join-client.ts';
-import {
-  deleteJoinRecordInBackground,
-  discardJoin,
-  hasStoredData,
-  type JoinRecord,
-  readJoinRecord,
-  writeJoinRecord,
-} from './join-record.ts';
+import { NotYet, promote, retry, unreachable } from './engine.ts';
+import { findPlace } from './find-place.ts';
+import { JoinClient } from './join-client.ts';
+import { deleteJoinRecordInBackground, discardJoin, readJoinRecord } from './join-record.ts';
 
 /** Members dial a new peer several times a second. If none arrives in this time, none will. */
 const CONTACT_TIMEOUT_MS = 30_000;
 const ROLLBACK_TIMEOUT_MS = 30_000;
 
-interface JoinParts {
-  readonly config: ServerConfig;
-  readonly settings: JoinSettings;
-  readonly logger: Logger;
-  readonly state: LifecycleState;
-}
-
 /** Undefined if the member has joined before. @throws FatalError */
-export function joinRoute(parts: JoinParts): Route<RunningInstance> | undefined {
-  const paths = dataPaths(parts.config.dataDir, parts.config.walDir);
-  makeDataDirs(nodeDisk, paths);
-  if (readJoinRecord(paths) === undefined && Wal.exists(nodeDisk, paths.walDir)) {
+export function joinRoute(parts: RouteParts, settings: JoinSettings): Route<RunningInstance> | undefined {
+  const { disk, paths } = parts;
+  makeDataDirs(disk, paths);
+  if (readJoinRecord(paths) === undefined && Wal.exists(disk, paths.walDir)) {
     parts.logger.info('ignoring --join because the data directory already belongs to a cluster');
     return undefined;
   }
@@ -48,9 +33,9 @@ export function joinRoute(parts: JoinParts): Route<RunningInstance> | undefined 
     next: async (context) => {
       try {
         if (context.failure !== undefined) throw context.failure;
-        return await new Join(parts, paths, context).begin();
+        return await new Join(parts, settings, context).begin();
       } catch (cause) {
-        const message = `cannot join ${parts.settings.endpoints.join(',')}: ${(cause as Error).message}`;
+        const message = `cannot join ${settings.endpoints.join(',')}: ${(cause as Error).message}`;
         throw new FatalError(message, { cause });
       }
     },
@@ -58,55 +43,47 @@ export function joinRoute(parts: JoinParts): Route<RunningInstance> | undefined 
 }
 
 class Join {
-  readonly #parts: JoinParts;
-  readonly #paths: DataPaths;
+  readonly #parts: RouteParts;
+  readonly #timeoutMs: number;
   readonly #context: AttemptContext<RunningInstance>;
   readonly #client: JoinClient;
   readonly #pacer: RetryPacer;
   readonly #timers: NodeJS.Timeout[] = [];
-  #waitingFor = (): string => this.#pacer.reason || 'the cluster did not respond';
   #mayBeVoter = false;
 
-  constructor(parts: JoinParts, paths: DataPaths, context: AttemptContext<RunningInstance>) {
+  constructor(parts: RouteParts, settings: JoinSettings, context: AttemptContext<RunningInstance>) {
     this.#parts = parts;
-    this.#paths = paths;
+    this.#timeoutMs = settings.timeoutMs;
     this.#context = context;
-    this.#client = new JoinClient(parts.settings);
-    this.#pacer = new RetryPacer({ ...parts, clock: systemClock }, (reason) =>
-      parts.logger.info('waiting to join the cluster', { reason }),
-    );
+    this.#client = new JoinClient(settings);
+    this.#pacer = new RetryPacer(parts);
   }
 
   async begin(): Promise<Attempt> {
-    const { config, settings, state } = this.#parts;
+    const { peerURLs, state, disk, paths } = this.#parts;
     const { signal, fail } = this.#context;
     const end = (): void => {
       for (const timer of this.#timers) clearTimeout(timer);
     };
-    state.enter('joining', `adding this member through ${settings.endpoints}`);
-    this.#after(settings.timeoutMs, () => fail(new Error(`--join-timeout expired: ${this.#waitingFor()}`)));
-    const { memberId, members } = await this.#locked(() =>
-      retry(this.#pacer, signal, () => this.#register()),
-    ).catch((error: unknown) => {
+    let waitingFor = (): string => state.reason;
+    this.#after(this.#timeoutMs, () => fail(new Error(`--join-timeout expired: ${waitingFor()}`)));
+    const origin = await this.#findPlace().catch((error: unknown) => {
       end();
       throw error;
     });
-    state.explain(`catching up as the learner ${hex64(memberId)}`);
-    const noContact = unreachable(config.initialAdvertisePeerUrls);
+    const { memberId } = origin.identity;
+    this.#mayBeVoter = Wal.exists(disk, paths.walDir);
     const hasContact = (): boolean => this.#context.instance()?.wasDialled() === true;
-    this.#waitingFor = () => (hasContact() ? 'this member has not caught up with the leader' : noContact);
+    waitingFor = () =>
+      hasContact() ? 'this member has not caught up with the leader' : unreachable(peerURLs);
     this.#after(CONTACT_TIMEOUT_MS, () => {
-      if (!hasContact() && !this.#mayBeVoter) fail(new Error(noContact));
+      if (!hasContact() && !this.#mayBeVoter) fail(new Error(unreachable(peerURLs)));
     });
-    const pairs = members.flatMap(({ id, peerURLs }) =>
-      peerURLs.map((url) => `${id === memberId ? config.name : hex64(id)}=${url}`),
-    );
     return {
-      settings: { initialClusterState: 'existing', initialCluster: pairs.join(',') || config.initialCluster },
+      settings: { origin },
       complete: async (learner) => {
-        this.#waitingFor = () => state.reason;
-        const peerURLs = config.initialAdvertisePeerUrls;
-        await promote({ peerURLs, state }, learner, this.#pacer, signal, () => this.#promote(memberId));
+        waitingFor = () => state.reason;
+        await promote(this.#parts, learner, this.#pacer, signal, () => this.#promote(memberId));
         await this.#finish(memberId);
       },
       rollBack: (error, member) => this.#rollBack(memberId, error as Error, member),
@@ -114,43 +91,13 @@ class Join {
     };
   }
 
-  /** Finds this member in the cluster, or adds it. */
-  async #register(): Promise<JoinRecord & Roster> {
-    const { config, logger } = this.#parts;
-    const record = readJoinRecord(this.#paths);
-    this.#mayBeVoter = record !== undefined && Wal.exists(nodeDisk, this.#paths.walDir);
-    let roster: Roster;
-    try {
-      roster = await this.#client.list();
-    } catch (error) {
-      // Start without a member list: after a crash just past the promotion, the cluster may need this member's vote to respond.
-      if (record !== undefined && this.#mayBeVoter) return { ...record, members: [] };
-      throw error;
-    }
-    if (record !== undefined) {
-      if (record.clusterId !== roster.clusterId) {
-        throw new Error(
-          `${config.dataDir} holds an unfinished join of cluster ${hex64(record.clusterId)}, not ${hex64(roster.clusterId)}`,
-        );
-      }
-      const isListed = roster.members.some(({ id }) => id === record.memberId);
-      if (isListed) return { ...record, ...roster };
-      permit(logger, { step: 'discard an unfinished join', isListed });
-      discardJoin(this.#paths);
-      this.#mayBeVoter = false;
-    }
-    if (hasStoredData(this.#paths))
-      throw new Error(
-        `${this.#paths.snapDir} holds data without a WAL; check --wal-dir, or use an empty --data-dir`,
-      );
-    const unstarted = findUnstartedLearner(roster.members, config);
-    const added = unstarted
-      ? { memberId: unstarted.id, members: roster.members }
-      : await addLearner((change) => this.#client.change(change), config.initialAdvertisePeerUrls);
-    const place = { clusterId: roster.clusterId, ...added };
-    writeJoinRecord(this.#paths, place);
-    logger.info('added this member as a learner', { 'local-member-id': hex64(added.memberId) });
-    return place;
+  async #findPlace(): Promise<MemberOrigin & { readonly identity: object }> {
+    const { network, paths } = this.#parts;
+    const origin = await findPlace(this.#parts, undefined, this.#context.signal).finally(() =>
+      network.disconnect(),
+    );
+    if (origin?.identity !== undefined) return { ...origin, identity: origin.identity };
+    throw new Error(`files have appeared in ${paths.dataDir}; start this member again`);
   }
 
   async #promote(id: bigint): Promise<void> {
@@ -161,7 +108,7 @@ class Join {
   }
 
   async #finish(memberId: bigint): Promise<void> {
-    await deleteJoinRecordInBackground(this.#paths);
+    await deleteJoinRecordInBackground(this.#parts.paths);
     this.#parts.logger.info('joined the cluster as a voting member', { 'local-member-id': hex64(memberId) });
   }
 
@@ -186,7 +133,7 @@ class Join {
       return;
     }
     await member.stop();
-    if (outcome === 'removed') await this.#locked(async () => discardJoin(this.#paths));
+    if (outcome === 'removed') this.#discard();
     const result =
       outcome === 'removed'
         ? 'The learner was removed again, so the membership is unchanged'
@@ -196,7 +143,8 @@ class Join {
 
   async #removeLearner(memberId: bigint): Promise<'removed' | 'voter'> {
     const { clusterId, members } = await this.#client.list();
-    if (clusterId !== readJoinRecord(this.#paths)?.clusterId) throw new Error('another cluster responded');
+    if (clusterId !== readJoinRecord(this.#parts.paths)?.clusterId)
+      throw new Error('another cluster responded');
     const listed = members.find(({ id }) => id === memberId);
     if (listed?.isLearner === false) return 'voter';
     let remaining = members;
@@ -220,33 +168,14 @@ class Join {
     this.#timers.push(setTimeout(run, Math.min(delayMs, 2 ** 31 - 1)));
   }
 
-  /** A second process on the same directory must not resume, or roll back, this one's join. */
-  async #locked<T>(work: () => Promise<T>): Promise<T> {
-    const lock = lockDataDir(nodeDisk, this.#paths);
+  /** A second process on the same directory may have resumed this join. */
+  #discard(): void {
+    const { disk, paths } = this.#parts;
+    const lock = lockDataDir(disk, paths);
     try {
-      return await work();
+      discardJoin(paths);
     } finally {
       lock.release();
     }
   }
-}
-
-/** The learner that an attempt added just before a crash. @throws Error if another member has this name or peer URL */
-function findUnstartedLearner(
-  members: readonly ClusterMember[],
-  { name, initialAdvertisePeerUrls: urls }: ServerConfig,
-): ClusterMember | undefined {
-  const sharesUrl = members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url)));
-  if (
-    sharesUrl?.isLearner &&
-    sharesUrl.name === '' &&
-    String(sharesUrl.peerURLs.toSorted()) === String(urls.toSorted())
-  )
-    return sharesUrl;
-  const clash = sharesUrl ?? members.find((member) => member.name === name);
-  if (clash === undefined) return undefined;
-  throw new Error(
-    `member ${hex64(clash.id)} already has this ${sharesUrl ? '--initial-advertise-peer-urls' : '--name'}; ` +
-      `choose another, or run "etcdctl member remove ${hex64(clash.id)}" if this member replaces it`,
-  );
 }

@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { foundCluster } from '@quorate/storage';
-import { silentLogger } from '../../logging/logger.ts';
-import { createDiscovery } from '../../peer/discovery/discover.ts';
 import type { DnsResolver } from '../../peer/discovery/dns-srv.ts';
-import { hurriedClock } from '../../peer/discovery/testing/hurried-clock.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { readSeeds } from './seeds.ts';
 
@@ -79,13 +76,15 @@ test('every spelling of its own address gives a founder the IDs that the other f
     }
 });
 
-test('discovery without --self-heal waits for names too, and logs each', async () => {
-  const known: string[] = [];
-  const warn = (_message: string, fields?: Readonly<Record<string, unknown>>): void => {
-    known.push(...(fields!['hosts'] as string[]));
-  };
-  const parts = { clock: hurriedClock(), logger: { ...silentLogger, warn }, resolver: resolver(known) };
-  const { initialCluster } = await createDiscovery(config, parts)!(false);
-  assert.equal(initialCluster, 'me=http://a.test:2380,0=http://b.test:2380');
-  assert.deepEqual(known, ['a.test', 'b.test']);
+test('a member that was added needs only its own entry, and its advertised URL is not compared', async () => {
+  const added = { ...config, wasAdded: true };
+  await assert.rejects(readSeeds(added, resolver([])), { name: 'Error', message: /no such host/ });
+  assert.deepEqual((await readSeeds(added, resolver(['a.test', 'b.test']))).others, [['http://b.test:2380']]);
+  const listed = {
+    ...added,
+    discovery: { kind: 'none' },
+    initialCluster: 'me=http://10.0.0.2:2380',
+  } as const;
+  assert.deepEqual((await readSeeds(listed)).ownUrls, ['http://10.0.0.2:2380']);
+  await assert.rejects(readSeeds({ ...listed, name: 'other' }), /local name/);
 });

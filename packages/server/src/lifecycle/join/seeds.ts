@@ -7,9 +7,14 @@ import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../.
 import { attemptFounding, type FoundingFlags } from '../bootstrap/founding.ts';
 import type { Seeds } from '../parts.ts';
 
-type SeedConfig = FoundingFlags & Pick<ServerConfig, 'discovery'> & Partial<Pick<ServerConfig, 'selfHeal'>>;
+type SeedConfig = FoundingFlags &
+  Pick<ServerConfig, 'discovery'> &
+  Partial<Pick<ServerConfig, 'selfHeal'>> & { readonly wasAdded?: boolean };
 
-/** @throws Error (rejects) while this member's name does not resolve; FatalError if the flags contradict each other */
+/**
+ * @param config `wasAdded`: the cluster already has this member's peer URLs, so the advertised ones are not compared with the flag's
+ * @throws Error (rejects) while this member's name does not resolve; FatalError if the flags contradict each other
+ */
 export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Promise<Seeds> {
   const { name, discovery } = config;
   const advertised = parseMemberUrls(config.initialAdvertisePeerUrls);
@@ -39,6 +44,10 @@ export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Pro
       others,
       plan: [`this member is not in ${source}`, ...unresolved].join('; '),
     };
+  }
+  if (config.wasAdded === true) {
+    verifyInitialCluster(initial, name, listed);
+    return { ownUrls: listed, others, plan: 'this member was added to a cluster' };
   }
   const founding = await attemptFounding({ ...config, initialCluster });
   if (founding.unresolved.length > 0) throw new Error(`cannot resolve ${founding.unresolved.join(', ')}`);

@@ -13,10 +13,10 @@ import { MOVE_SILENCE_MS } from '../../datadir/evidence/gate.ts';
 import {
   ARCHIVE_CHECK_MS,
   CALLER_MEMORY_MS,
-  FOREIGN_DATA_WAIT_MS,
   LISTEN_MS,
   MAX_LEARNED_PEERS,
   MOVE_WATCH_INTERVAL_MS,
+  PATIENCE_MS,
   START_WATCH_INTERVAL_MS,
   SURVEY_INTERVAL_MS,
 } from '../limits.ts';
@@ -96,7 +96,6 @@ function setUp(
       ...own,
       network,
       mayReplace: true,
-      isAssigned: false,
       mayFound: true,
       archiveHoldsData: undefined,
       identifyDirectory: () => '5',
@@ -394,7 +393,7 @@ test('a copy restarts where the cluster lists it, and the data of another member
   assert.deepEqual([moved.data(), moved.state.name, moved.asked.includes(4)], [KEPT, 'checking', true]);
   assert.deepEqual([/evidence run a copy/, /new identity/].map(moved.logged), [1, 0]);
   const outcome = copied.next(new UnusableData('copied', ''));
-  await copied.pass(FOREIGN_DATA_WAIT_MS - 1);
+  await copied.pass(PATIENCE_MS - 1);
   assert.deepEqual([outcome.isSettled, copied.logged(/waiting/)], [false, 1]);
   await copied.pass(1);
   assert.ok(outcome.error instanceof FatalError);

@@ -4,11 +4,11 @@ import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
 import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
+import { withQuorum } from '../decision/without-data.ts';
 import { asUnusable, expectWalDirectory, lacksStore, setAsideDirectories } from '../local-data.ts';
 import type { RouteParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
-import { withQuorum } from './decide.ts';
 import { NotYet, promote } from './engine.ts';
 import { findPlace, RESTART } from './find-place.ts';
 import { followMove } from './follow-move.ts';
@@ -42,7 +42,7 @@ export class SurveyRoute implements Route {
     // Finish recording the home first, because the directory may be set aside next.
     await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
-    const { mayReplace, isAssigned } = parts;
+    const { mayReplace } = parts;
     const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {
@@ -55,7 +55,7 @@ export class SurveyRoute implements Route {
       isFollowing = true;
     };
     return {
-      settings: { origin: { ...origin, isAssigned, onOpened } },
+      settings: { origin: { ...origin, onOpened } },
       reportsEarlyFailure: !mayReplace,
       complete: async (learner) => {
         watch.end();
@@ -112,7 +112,7 @@ export class SurveyRoute implements Route {
       throw failure;
     }
     if (unusable?.trouble === 'damaged log') expectWalDirectory(parts.disk, parts.paths);
-    const restarts = unusable === undefined && (parts.isAssigned || hasData(parts.disk, parts.paths));
+    const restarts = unusable === undefined && hasData(parts.disk, parts.paths);
     const place = restarts ? undefined : await findPlace(parts, unusable, signal);
     if (place !== undefined) return place;
     const directory = judgeDirectory(parts);

@@ -8,11 +8,11 @@ import {
   restoredMinorityAdvice,
 } from '../../datadir/evidence/authority.ts';
 import { readHistory } from '../../datadir/record.ts';
+import { judgeStart } from '../decision/judge-start.ts';
 import { START_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { RouteParts } from '../parts.ts';
 import { survivorAdvice } from '../recover/survivor-watch.ts';
 import type { AttemptContext, Instance } from '../route.ts';
-import { judgeStart } from './judge-start.ts';
 
 export interface StartWatch {
   begin(identity: OpenedIdentity): void;

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeMember } from '@quorate/storage';
+import type { Roster } from '../../contracts/healing.ts';
 import { toPeerJson } from '../../contracts/peer-json.ts';
-import type { RemoteCluster } from '../../contracts/remote-cluster.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
-import { memberOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
-import { expectNoQuorum, runningQuorum } from './running-quorum.ts';
+import { findMajority, memberOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
+import { expectNoQuorum } from './running-quorum.ts';
 
 /** A member that lists the others counts even if it gives no standing. */
-const silent = async () => ({ kind: 'silent', reason: '' }) as const;
+const listing = (roster: Roster | undefined) => ({ kind: 'silent', reason: '', roster }) as const;
 
 /** Each letter is a member and its peer URL; a capital is a learner. */
-function cluster(letters: string, clusterId = 9n): RemoteCluster {
+function cluster(letters: string, clusterId = 9n): Roster {
   const members = [...letters].map((name, at) => ({
     id: BigInt(at + 1),
     name,
@@ -23,9 +23,8 @@ function cluster(letters: string, clusterId = 9n): RemoteCluster {
 }
 
 test('only a running majority of a cluster that lists this member counts', async () => {
-  const found = async (running: Record<string, RemoteCluster>, own = 'a'): Promise<string> => {
-    const inquirer = { members: async ([url]: readonly string[]) => running[url as string] };
-    return (await runningQuorum(inquirer, [...own], [...'abc'], silent)).join('');
+  const found = async (running: Record<string, Roster>, own = 'a'): Promise<string> => {
+    return (await findMajority((url) => listing(running[url]), [...own], [...'abc'])).join('');
   };
   const [three, five, withLearner] = [cluster('abc'), cluster('abcde'), cluster('abcD')];
   assert.equal(await found({ b: three, c: three }), 'bc');
@@ -41,10 +40,9 @@ test('only a running majority of a cluster that lists this member counts', async
 });
 
 test('one lost request does not hide a running majority', async () => {
-  const cluster = { clusterId: 1n, members: ['a', 'b', 'c'].map((url) => ({ peerURLs: [url] })) };
   const lost = new Set(['c']);
-  const members = async ([url = '']: readonly string[]) => (lost.delete(url) ? undefined : cluster);
-  assert.deepEqual(await runningQuorum({ members } as never, ['a'], ['b', 'c'], silent), ['b', 'c']);
+  const ask = (url: string) => listing(lost.delete(url) ? undefined : cluster('abc'));
+  assert.deepEqual(await findMajority(ask, ['a'], ['b', 'c']), ['b', 'c']);
 });
 
 test('an offline recovery is refused beside a majority, and names the peers that may be running', async (t) => {
@@ -54,16 +52,21 @@ test('an offline recovery is refused beside a majority, and names the peers that
     headers: { 'x-etcd-cluster-id': '9' },
     body: Buffer.from(`[${members.map(encodeMember)}]`),
   };
+  let status = 404;
   let failures: Record<string, string> = {};
   t.mock.method(PeerHttpClient.prototype, 'fetch', async ({ url, path }: { url: string; path: string }) => {
     const code = failures[url];
     if (code !== undefined) throw Object.assign(new Error(code), { code });
-    return path === '/members' ? list : { ...list, status: 404 };
+    return path === '/members' ? list : { ...list, status };
   });
   await assert.rejects(
     expectNoQuorum(1n, members, 'Advice'),
     /quorum is not lost.*0\.2:2380.*0\.3:2380.*Advice/,
   );
+  // Members that are stopping, or refuse the caller's certificate, still list their cluster.
+  status = 503;
+  await assert.rejects(expectNoQuorum(1n, members, ''), /quorum is not lost/);
+  status = 404;
   for (const code of ['ECONNREFUSED', 'ETIMEDOUT']) {
     failures = { [String(peerUrlsOf(3))]: code };
     assert.deepEqual(

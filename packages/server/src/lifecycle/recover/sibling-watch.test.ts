@@ -6,14 +6,13 @@ import { type TestContext, test } from 'node:test';
 import { DiskError } from '@quorate/base';
 import { MemoryBackend } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import type { MemberStanding, SurvivorPosition } from '../../contracts/healing.ts';
-import type { RemoteCluster } from '../../contracts/remote-cluster.ts';
+import type { MemberStanding, Roster, SurvivorPosition } from '../../contracts/healing.ts';
 import { contentsOf } from '../../datadir/evidence/sibling-rules.ts';
 import type { WrongHistoryError } from '../../state/membership/wrong-history.ts';
+import { ownFormerPeers } from '../decision/first-start.ts';
 import { isJoining } from '../join/known-peers.ts';
 import { SIBLING_WATCH_INTERVAL_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
-import { historyOf, memberOf, outcomeOf, standingOf, testProcess } from '../testing/fixtures.ts';
-import { checkFirstStart, ownFormerPeers } from './first-start.ts';
+import { checkOpened, historyOf, memberOf, outcomeOf, standingOf, testProcess } from '../testing/fixtures.ts';
 import { watchSiblings } from './sibling-watch.ts';
 import { completeRecovery, recordRecovery, survivorPosition } from './survivor-position.ts';
 
@@ -51,8 +50,11 @@ function setUp(t: TestContext, options = {}) {
   for (const index of [10, 99])
     recordRecovery(own.disk, own.paths, former, positionOf(index, { historyId: OWN.id }));
   completeRecovery(own.disk, own.paths, contentsOf(5, member.v2, member.backend));
-  const start = (running?: RemoteCluster) =>
-    checkFirstStart({ ...own, signal: t.signal, inquirer: { members: async () => running } }, [memberOf(1)]);
+  const start = (roster?: Roster) => {
+    const ask = roster ? async () => ({ kind: 'silent', reason: 'stopping', roster }) as const : own.ask;
+    const initialCluster = String(former.map(({ name, peerURLs }) => `${name}=${peerURLs}`));
+    return checkOpened({ ...own, ask }, [memberOf(1)], { initialCluster });
+  };
   return { ...own, member, members, failures, start, watch: () => watchSiblings(own, member as never) };
 }
 

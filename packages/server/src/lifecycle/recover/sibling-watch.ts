@@ -2,25 +2,39 @@
 // the other, so Raft never brings them together. A recovered member therefore keeps asking its former peers for as long as it is
 // the only voter.
 
-import { DiskError, type Timer } from '@quorate/base';
+import { type Clock, type Disk, DiskError, type Timer } from '@quorate/base';
+import type { Standing } from '../../contracts/healing.ts';
+import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import { describeMemberFiles } from '../../datadir/data-dir.ts';
-import { permit, type ServingSurvivor } from '../../datadir/evidence/gate.ts';
+import { type DataPaths, describeMemberFiles } from '../../datadir/data-dir.ts';
+import { type ComparedLogs, permit, type ServingSurvivor } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { contentsOf, siblingVerdict } from '../../datadir/evidence/sibling-rules.ts';
 import { clearAdvice } from '../../datadir/record.ts';
 import { markSuperseded } from '../../datadir/refusal.ts';
 import { rescueAdvice, WrongHistoryError } from '../../state/membership/wrong-history.ts';
+import { ownFormerPeers } from '../decision/first-start.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
-import { type FirstStartParts, giveWayTo, ownFormerPeers } from './first-start.ts';
 import { survivorPosition } from './survivor-position.ts';
 
-type Parts = Omit<FirstStartParts, 'inquirer' | 'signal'>;
+export interface WatchParts {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly paths: DataPaths;
+  /** --initial-advertise-peer-urls */
+  readonly peerURLs: readonly string[];
+  /** The peer URLs of --initial-cluster. */
+  readonly listed: readonly string[];
+  /** Never rejects. */
+  ask(peerURLs: readonly string[]): Promise<Standing>;
+}
+
 type Watched = MemberApi & { reportFailure(cause: unknown): void };
 
 /** Does nothing unless a recovery of this data directory began the member's history. @returns the function that ends it */
-export function watchSiblings(parts: Parts, member: Watched): () => void {
+export function watchSiblings(parts: WatchParts, member: Watched): () => void {
   const { disk, paths, clock, logger, ask } = parts;
   const position = survivorPosition(disk, paths);
   if (position === undefined) return () => {};
@@ -82,9 +96,26 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
   };
 }
 
+/** Records that the survivor at `url` has every write of this one. @throws DiskError */
+export function giveWayTo(
+  parts: Pick<WatchParts, 'disk' | 'paths' | 'logger' | 'peerURLs'>,
+  url: string,
+  survivor: ComparedLogs,
+): WrongHistoryError {
+  permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [url], survivor });
+  // Remember the other survivor's URL for --self-heal: --initial-cluster may not list it, and that survivor dials nobody.
+  rememberPeers(parts, [[url]]);
+  const error = new WrongHistoryError(
+    'sibling',
+    `another survivor was recovered too (${url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${describeMemberFiles(parts.paths)} aside and use --join`,
+  );
+  markSuperseded(parts.disk, parts.paths.memberDir, error);
+  return error;
+}
+
 /** @throws DiskError */
 function stopFor(
-  { disk, paths, logger, peerURLs }: Parts,
+  { disk, paths, logger, peerURLs }: WatchParts,
   url: string,
   survivor: ServingSurvivor,
 ): WrongHistoryError {

@@ -7,7 +7,7 @@ import type { SurvivorPosition } from '../../contracts/healing.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { readRecord, updateRecord } from '../../datadir/record.ts';
 import type { RecoveredFrom } from '../../datadir/record-fields.ts';
-import { urlsOf } from './running-quorum.ts';
+import { urlsOf } from '../decision/stored-data.ts';
 
 export interface StoredPosition extends SurvivorPosition, RecoveredFrom {}
 

@@ -12,12 +12,12 @@ import { isRecoveredCopy } from '../../datadir/evidence/history-rules.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { bumpFlag } from '../../state/membership/wrong-history.ts';
-import { judgeStart } from '../join/judge-start.ts';
+import { judgeStart } from '../decision/judge-start.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import { abilityIn } from '../working-voters.ts';
-import type { FirstStartParts } from './first-start.ts';
+import type { WatchParts } from './sibling-watch.ts';
 
-interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
+interface Parts extends Omit<WatchParts, 'disk'> {
   /** Where members from before a recovery may run, beside the URLs of --initial-cluster. */
   formerUrls(): readonly string[];
   isConnected(id: bigint): boolean;

@@ -15,6 +15,9 @@ import { migrateRecord, readRecord, updateRecord } from '../../datadir/record.ts
 import type { MemberRecord } from '../../datadir/record-fields.ts';
 import { type Logger, silentLogger } from '../../logging/logger.ts';
 import { TestClock } from '../../member/testing/test-clock.ts';
+import { askAll, checkStart, type StartParts } from '../check-start.ts';
+import { runningMajority } from '../decision/running-majority.ts';
+import type { Responses } from '../decision/stored-data.ts';
 import type { InstanceParts } from '../instance/shared.ts';
 import { LifecycleState } from '../state.ts';
 
@@ -147,6 +150,30 @@ export function testProcess(t: TestContext, { hasSeparateWal = false } = {}) {
       await clock.advance(ms);
     },
   };
+}
+
+/** Decides whether member 1 of cluster 9 may start on data that lists these members. */
+export function checkOpened(
+  own: Omit<StartParts, 'signal' | 'announce'> & Partial<StartParts>,
+  members: readonly ClusterMember[],
+  flags: object = {},
+): Promise<void> {
+  const config = { name: 'm1', initialAdvertisePeerUrls: peerUrlsOf(1), initialCluster: '', ...flags };
+  const parts = { signal: new AbortController().signal, announce: () => 'own', ...own };
+  return checkStart(parts, config as never, { memberId: 1n, clusterId: 9n, members });
+}
+
+/** Responds to the questions of `runningMajority` until it has its result. */
+export async function findMajority(
+  standingAt: (url: string) => Standing,
+  ownURLs: readonly string[],
+  candidates: readonly string[],
+): Promise<string[]> {
+  for (let responses: Responses = new Map(); ;) {
+    const found = runningMajority(responses, ownURLs, candidates);
+    if (Array.isArray(found)) return found;
+    responses = await askAll(async ([url = '']) => standingAt(url), found.urls, responses);
+  }
 }
 
 export function configOf(...args: string[]): InstanceParts['config'] {

@@ -2,13 +2,15 @@
 import assert from 'node:assert/strict';
 import { errors, seededRandom, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { LmdbBackend } from '@quorate/storage';
+import { foundCluster, LmdbBackend } from '@quorate/storage';
 import { createMetrics } from '../../api/ops/metrics.ts';
 import { defaultConfig, type ServerConfig } from '../../config/index.ts';
+import { foundingOrigin, type MemberOrigin } from '../../contracts/healing.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { createMember } from '../../lifecycle/bootstrap/create-member.ts';
 import { bcryptHasher } from '../../state/auth/passwords.ts';
+import { parseInitialCluster } from '../../state/membership/urls.ts';
 import type { MemberHost } from '../host.ts';
 import type { Member } from '../member.ts';
 
@@ -33,9 +35,15 @@ export const noPeers: PeerTransport = {
   stop: () => Promise.resolve(),
 };
 
+/** What a survey finds for a founder whose peers are all empty. A member with a log ignores it. */
+export function founderOrigin({ name, initialCluster, initialClusterToken }: ServerConfig): MemberOrigin {
+  return foundingOrigin(foundCluster(parseInitialCluster(initialCluster), initialClusterToken, name));
+}
+
 export function startBareMember(overrides: MemberOverrides & { readonly dataDir: string }): Promise<Member> {
+  const config = { ...defaultConfig(), ...overrides };
   return createMember(
-    { ...defaultConfig(), ...overrides },
+    { ...config, origin: config.origin ?? founderOrigin(config) },
     {
       clock: systemClock,
       random: seededRandom(1),
@@ -43,10 +51,8 @@ export function startBareMember(overrides: MemberOverrides & { readonly dataDir:
       logger: silentLogger,
       observer: createMetrics().memberObserver,
       passwordHasher: bcryptHasher,
-      inquirer: { members: async () => undefined, versions: async () => undefined },
       openBackend: (directory, options) => new LmdbBackend({ ...options, directory }),
       createTransport: () => noPeers,
-      discover: undefined,
       openWitness: undefined,
       stagedIndex: undefined,
       beforeStart: async () => {},

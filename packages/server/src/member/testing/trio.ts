@@ -62,13 +62,10 @@ export class Trio {
   async join(name: string): Promise<Member> {
     const { clusterId, membership } = this.leaders()[0] as Member;
     this.#places.push(new TestPlace({ clock: this.clock }));
+    const remotes = membership.members();
+    const memberId = remotes.find(({ peerURLs }) => peerURLs.includes(`http://${name}:2380`))!.id;
     const member = await this.#launch(names.length, name, {
-      initialCluster: [...names, name].map((one) => `${one}=http://${one}:2380`).join(),
-      initialClusterState: 'existing',
-      inquirer: {
-        members: async () => ({ clusterId, members: membership.members() }),
-        versions: async () => ({ server: '3.7.0', cluster: membership.clusterVersion() ?? '' }),
-      },
+      origin: { identity: { memberId, clusterId, founding: undefined, remotes }, foundedWith: [] },
     });
     this.members.push(member);
     return member;

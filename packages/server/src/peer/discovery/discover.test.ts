@@ -14,7 +14,6 @@ function memberWith(discovery: DiscoverySettings, name = 'a', port = 2380): Disc
   return {
     name,
     initialAdvertisePeerUrls: [`http://127.0.0.1:${port}`],
-    initialClusterToken: 'etcd-cluster',
     initialClusterState: 'new',
     discovery,
   };
@@ -97,15 +96,5 @@ test('settings that cannot be used end the start', async () => {
   await assert.rejects(discover(memberWith(v3)), {
     name: 'FatalError',
     message: /cannot read the CA file \/does\/not\/exist/,
-  });
-});
-
-test('SRV records give the cluster, whose token stays as it is', async () => {
-  const resolver = { srv: async () => [{ name: 'h', port: 2380 }], address: async () => '127.0.0.1' };
-  const member = memberWith({ kind: 'srv', domain: 'd', serviceName: '' });
-  const found = createDiscovery(member, { clock: steadyClock, logger: silentLogger, resolver });
-  assert.deepEqual(await found?.(false), {
-    initialCluster: 'a=http://h:2380',
-    initialClusterToken: 'etcd-cluster',
   });
 });

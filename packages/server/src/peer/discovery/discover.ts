@@ -1,4 +1,4 @@
-// Runs the discovery method that the settings select, for a member that has no log yet.
+// Registers a member that has no log yet with the discovery service that its settings name.
 import { type Clock, FatalError, hex64 } from '@quorate/base';
 import { clientTls } from '@quorate/tls';
 import type { DiscoverySettings, V3DiscoverySettings } from '../../config/discovery-settings.ts';
@@ -6,10 +6,8 @@ import type { Logger } from '../../contracts/logger.ts';
 import type { Discover, DiscoveredCluster } from '../../contracts/startup.ts';
 import { newMember } from '../../state/membership/cluster-member.ts';
 import { initialClusterText, parseMemberUrls } from '../../state/membership/urls.ts';
-import { type DnsResolver, dnsResolver, srvMembers, usableCluster } from './dns-srv.ts';
 import { DiscoveryFailure, reasons } from './failures.ts';
 import { joinRegistry, type Registry } from './join-registry.ts';
-import { retryWhileUnresolved } from './unresolved.ts';
 import { V2Registry } from './v2-registry.ts';
 import { V3Registry } from './v3-registry.ts';
 
@@ -18,7 +16,6 @@ export interface DiscoveringMember {
   readonly name: string;
   /** `--initial-advertise-peer-urls`. */
   readonly initialAdvertisePeerUrls: readonly string[];
-  readonly initialClusterToken: string;
   readonly initialClusterState: 'new' | 'existing';
   readonly discovery: DiscoverySettings;
 }
@@ -26,39 +23,14 @@ export interface DiscoveringMember {
 export interface DiscoveryParts {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Default: the system's. */
-  readonly resolver?: DnsResolver;
 }
 
-/** @returns undefined when the settings ask for no discovery */
+/** @returns undefined unless the settings name a discovery service */
 export function createDiscovery(member: DiscoveringMember, parts: DiscoveryParts): Discover | undefined {
-  switch (member.discovery.kind) {
-    case 'none':
-      return undefined;
-    case 'srv':
-      return () => discoverBySrv(member, parts);
-    default:
-      return (resuming) => discoverByRegistry(member, parts, resuming);
-  }
-}
-
-async function discoverBySrv(member: DiscoveringMember, parts: DiscoveryParts): Promise<DiscoveredCluster> {
-  const { discovery, name, initialAdvertisePeerUrls: peerURLs, initialClusterToken } = member;
-  if (discovery.kind !== 'srv') throw new TypeError('not discovery by SRV records');
-  const { domain, serviceName } = discovery;
-  const { logger, resolver = dnsResolver() } = parts;
-  try {
-    const members = await retryWhileUnresolved(parts, async () => {
-      const result = await srvMembers({ domain, serviceName, name, peerURLs, resolver, logger });
-      return { result, unresolved: result.unknownHosts };
-    });
-    const initialCluster = usableCluster(members);
-    logger.info('read the initial cluster from SRV records', { 'initial-cluster': initialCluster });
-    return { initialCluster, initialClusterToken };
-  } catch (error) {
-    if (!(error instanceof DiscoveryFailure)) throw error;
-    throw new FatalError(`error setting up initial cluster: ${error.message}`, { cause: error });
-  }
+  const { kind } = member.discovery;
+  return kind === 'v2' || kind === 'v3'
+    ? (resuming) => discoverByRegistry(member, parts, resuming)
+    : undefined;
 }
 
 async function discoverByRegistry(

@@ -6,16 +6,14 @@ import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { eventually } from '@quorate/base/testing';
 import { silentLogger } from '../../contracts/logger.ts';
-import {
-  type DnsResolver,
-  dnsResolver,
-  type SrvOptions,
-  type SrvRecord,
-  srvMembers,
-  usableCluster,
-} from './dns-srv.ts';
+import { type DnsResolver, dnsResolver, type SrvOptions, type SrvRecord, srvMembers } from './dns-srv.ts';
+import { DiscoveryFailure } from './failures.ts';
 
-const srvCluster = (options: SrvOptions): Promise<string> => srvMembers(options).then(usableCluster);
+async function srvCluster(options: SrvOptions): Promise<string> {
+  const { initialCluster, failure } = await srvMembers(options);
+  if (failure !== undefined) throw new DiscoveryFailure(failure);
+  return initialCluster;
+}
 
 /** A fake resolver with fixed SRV records and host addresses. An IP address resolves to itself. */
 function table(

@@ -4,7 +4,6 @@ import { Resolver } from 'node:dns/promises';
 import { joinHostPort, socketHost } from '@quorate/base';
 import { resolveHost, resolveSrv } from '@quorate/wire';
 import type { Logger } from '../../contracts/logger.ts';
-import { DiscoveryFailure } from './failures.ts';
 
 export interface SrvRecord {
   /** Host name, with or without the final dot. */
@@ -64,12 +63,6 @@ export interface SrvMembers {
   readonly unknownHosts: readonly string[];
   /** etcd's error message if the list cannot be used to bootstrap or join a cluster. */
   readonly failure: string | undefined;
-}
-
-/** @throws DiscoveryFailure */
-export function usableCluster({ initialCluster, failure }: SrvMembers): string {
-  if (failure !== undefined) throw new DiscoveryFailure(failure);
-  return initialCluster;
 }
 
 /**

@@ -3,7 +3,7 @@ import { FatalError } from '@quorate/base';
 import type { DiscoverySettings } from '../../config/discovery-settings.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { type DiscoveryParts, openRegistry } from './discover.ts';
-import { dnsResolver } from './dns-srv.ts';
+import { type DnsResolver, dnsResolver } from './dns-srv.ts';
 import { DiscoveryFailure, reasons } from './failures.ts';
 import { observeRegistry } from './join-registry.ts';
 
@@ -24,12 +24,13 @@ export function isClusterFull(error: unknown): boolean {
 /** With a discovery token, waits until all members have registered. @throws FatalError (rejects) */
 export async function findPeerUrls(
   { discovery, initialCluster }: ClusterSource,
-  parts: DiscoveryParts,
+  parts: DiscoveryParts & { readonly resolver?: DnsResolver },
 ): Promise<string[]> {
   const urlsOf = (cluster: string): string[] => [...parseInitialCluster(cluster).values()].flat();
   try {
     if (discovery.kind === 'none') return urlsOf(initialCluster);
-    if (discovery.kind === 'srv') return await srvPeerUrls(discovery.domain, discovery.serviceName, parts);
+    if (discovery.kind === 'srv')
+      return await srvPeerUrls(discovery.domain, discovery.serviceName, parts.resolver);
     const registry = openRegistry(discovery, parts.clock);
     return urlsOf(await observeRegistry(registry, parts).finally(() => registry.close()));
   } catch (cause) {
@@ -37,11 +38,7 @@ export async function findPeerUrls(
   }
 }
 
-async function srvPeerUrls(
-  domain: string,
-  serviceName: string,
-  { resolver = dnsResolver() }: DiscoveryParts,
-): Promise<string[]> {
+async function srvPeerUrls(domain: string, serviceName: string, resolver = dnsResolver()): Promise<string[]> {
   const suffix = serviceName === '' ? '' : `-${serviceName}`;
   const urls: string[] = [];
   const errors: string[] = [];

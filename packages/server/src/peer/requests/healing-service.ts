@@ -49,6 +49,7 @@ export async function standingOf(
     kind: 'member',
     clusterId,
     members: membership.members(),
+    clusterVersion: membership.clusterVersion() ?? 'not_decided',
     history: member.agreement.history(),
     memberId: member.memberId,
     committed: member.agreement.committed(),

@@ -10,7 +10,7 @@ import { askStanding, serveHealing } from './healing.ts';
 async function requestStanding(parts: object): Promise<{ status: number; body: string }> {
   const member = {
     leaderId: () => 0n,
-    membership: { members: () => [] },
+    membership: { members: () => [], clusterVersion: () => undefined },
     agreement: agreementOf(),
     fitness: fitnessOf(),
     witnessStatus: () => undefined,

@@ -7,6 +7,7 @@ import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
   MemberStanding,
+  Roster,
   RosterChange,
   SilentStanding,
   Standing,
@@ -22,9 +23,9 @@ import { CLUSTER_ID_MISMATCH } from '../http/refusal.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS, MAX_LEASE_REQUEST_BYTES, STANDING_TIMEOUT_MS } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
-import { fetchMembers } from './cluster-inquirer.ts';
 import { createHashAsker } from './hash.ts';
 import { changeRoster, standingOf } from './healing-service.ts';
+import { fetchClusterVersion, fetchMembers } from './roster.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -82,34 +83,56 @@ export function serveHealing(parts: PeerPortParts, request: HttpRequest, respons
 }
 
 /** The first response from any of a member's URLs. Never rejects. */
-export function askStanding(client: PeerHttpClient, urls: readonly string[]): Promise<Standing> {
-  return Promise.any(urls.map((url) => fetchStanding(client, url))).catch(({ errors }: AggregateError) => ({
+export function askStanding(
+  client: PeerHttpClient,
+  urls: readonly string[],
+  timeoutMs = STANDING_TIMEOUT_MS,
+): Promise<Standing> {
+  const asking = urls.map((url) => fetchStanding(client, url, timeoutMs));
+  return Promise.any(asking).catch(({ errors }: AggregateError) => ({
     kind: 'silent',
     reason: errors.map((error: NodeJS.ErrnoException) => error.message || error.code).join(', '),
     sign: signIn(errors),
+    roster: errors.find((error) => error instanceof NotReady && error.roster)?.roster,
   }));
 }
 
 /** A process has responded, but with an error instead of its `Standing`. */
-class NotReady extends Error {}
+class NotReady extends Error {
+  roster: Roster | undefined;
+}
 
 function signIn(errors: readonly NodeJS.ErrnoException[]): SilentStanding['sign'] {
   if (errors.some((error) => error instanceof NotReady)) return 'responded';
   return errors.every(({ code }) => code === 'ECONNREFUSED' || code === 'ENOENT') ? 'refused' : undefined;
 }
 
-async function fetchStanding(client: PeerHttpClient, url: string): Promise<Standing> {
-  const reply = await client.fetch({ method: 'GET', url, path: HEAL_PATH, timeoutMs: STANDING_TIMEOUT_MS });
-  return reply.status === 404 ? inferStanding(client, url) : parseStanding(fieldsOf(jsonOf(reply)));
+async function fetchStanding(client: PeerHttpClient, url: string, timeoutMs: number): Promise<Standing> {
+  const reply = await client.fetch({ method: 'GET', url, path: HEAL_PATH, timeoutMs });
+  if (reply.status !== 200 && reply.status !== 404) {
+    const roster = await fetchMembers(client, url, timeoutMs).catch(() => undefined);
+    throw Object.assign(errorIn(reply), { roster });
+  }
+  const standing =
+    reply.status === 404
+      ? await inferStanding(client, url, timeoutMs)
+      : parseStanding(fieldsOf(jsonOf(reply)));
+  // Go etcd and 0.10 have their version on another route.
+  if (standing.kind !== 'member' || standing.clusterVersion !== undefined) return standing;
+  return { ...standing, clusterVersion: await fetchClusterVersion(client, url, timeoutMs) };
 }
 
 /** For Go etcd, which lacks the route. */
-async function inferStanding(client: PeerHttpClient, url: string): Promise<MemberStanding> {
-  const { clusterId, members } = await fetchMembers(client, url, STANDING_TIMEOUT_MS);
+async function inferStanding(
+  client: PeerHttpClient,
+  url: string,
+  timeoutMs: number,
+): Promise<MemberStanding> {
+  const { clusterId, members } = await fetchMembers(client, url, timeoutMs);
   let isPristine = members.every(({ clientURLs }) => clientURLs.length === 0);
   if (isPristine) {
     // A restored cluster has no published client URLs either, but it has data.
-    const question = { urls: [url], clusterId, revision: 0, timeoutMs: STANDING_TIMEOUT_MS, probe: false };
+    const question = { urls: [url], clusterId, revision: 0, timeoutMs, probe: false };
     const hash = await createHashAsker(client)(question);
     isPristine = hash.kind === 'hash' && hash.found.revision <= 1;
   }
@@ -145,14 +168,18 @@ export async function requestChange(
   return parseMembers(jsonOf(reply));
 }
 
-function jsonOf({ status, body }: PeerAnswer): unknown {
-  if (status === 200) return JSON.parse(body.toString('utf8'));
-  throw new NotReady(body.toString('utf8', 0, 200).trim() || `status ${status}`);
+function jsonOf(reply: PeerAnswer): unknown {
+  if (reply.status !== 200) throw errorIn(reply);
+  return JSON.parse(reply.body.toString('utf8'));
+}
+
+function errorIn({ status, body }: PeerAnswer): NotReady {
+  return new NotReady(body.toString('utf8', 0, 200).trim() || `status ${status}`);
 }
 
 function parseStanding(value: Fields): Standing {
   const { kind, token, founds, memberId, removed, processToken, recoveryPoints, maxLearners } = value;
-  const { keepsWritesBeyond, waitsForHolder } = value;
+  const { keepsWritesBeyond, waitsForHolder, clusterVersion } = value;
   const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
@@ -177,6 +204,7 @@ function parseStanding(value: Fields): Standing {
     committed: parsePosition(value['committed']),
     recovery,
     removed: removed === undefined ? undefined : stringsOf(removed).map(idOf),
+    ...(typeof clusterVersion === 'string' && { clusterVersion }),
     ...(typeof processToken === 'string' && { processToken }),
     ...(recoveryPoints !== undefined && { recoveryPoints: parseRecoveryPoints(recoveryPoints) }),
     ...(typeof maxLearners === 'number' && { maxLearners }),

@@ -13,7 +13,6 @@ import { drainMicrotasks } from '../microtasks.ts';
 import { keyOfRecord, op, put, range } from '../requests.ts';
 import { Scheduler } from '../scheduler.ts';
 import type { SimSettings } from '../settings.ts';
-import { SimInquirer } from '../sim-inquirer.ts';
 import { SimNetwork } from '../sim-network.ts';
 import type { NodeWorld, SimNode } from '../sim-node.ts';
 import { SimTransport, type TransportWorld } from '../sim-transport.ts';
@@ -227,10 +226,6 @@ export class HealWorld implements NodeWorld, TransportWorld {
 
   machine(index: number): SimNode | undefined {
     return this.machines[index]?.node;
-  }
-
-  inquirer(node: SimNode): SimInquirer {
-    return new SimInquirer(this, node);
   }
 
   createTransport(

@@ -191,7 +191,6 @@ export class Machine {
     const mayFound = this.unit?.state !== 'existing' && !this.wasAdded;
     const parts = {
       mayReplace: selfHeal,
-      isAssigned: !selfHeal && !mayFound,
       state,
       name: this.name,
       peerURLs: [this.url],

@@ -199,12 +199,15 @@ test('a copied directory takes the record only after it has run with its peer', 
   }));
 
 test('copies of both members serve, but leave the record to their originals until it is deleted', () =>
-  runPair({ seed: 2 }, async (pair) => {
+  runPair({}, async (pair) => {
     const { first, second, witness, scenario } = pair;
     for (const node of [first, second]) pair.kill(node);
     const name = witness.recordName!;
     const before = witness.objects().get(name);
-    for (const node of [first, second]) await startOnCopy(pair, node);
+    await startOnCopy(pair, first);
+    // Members that start in the same instant both hold their votes back until the same instant, and split the election.
+    await scenario.sleep(100);
+    await startOnCopy(pair, second);
     await pair.expectWrite(first);
     await scenario.sleep(60_000);
     assert.equal(witness.objects().get(name), before);

@@ -16,23 +16,23 @@ function mutation(name: string, file: string, find: string, replace: string, run
 export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   mutation(
     'empty members found a cluster without asking',
-    'lifecycle/join/decide',
+    'lifecycle/decision/without-data',
     'const ownIn =',
     "if (true) return { action: 'found', cluster: plan, foundedWith: [] }; const ownIn =",
     'found 0,1,2; wipe 1,2 offline',
   ),
   mutation(
     'a renamed copy serves under the ID of its source',
-    'lifecycle/bootstrap/check-identity',
+    'lifecycle/decision/with-data',
     'isSuspect && members.length > 1',
     'false',
     'found 0,1,2; neighbour 2 renamed',
   ),
   mutation(
     'members that were restored one by one start as separate clusters',
-    'lifecycle/recover/separate-restores',
-    'rivals.length > 0',
-    'false',
+    'lifecycle/decision/first-start',
+    'rivals.length === 0',
+    'true',
     'found 0,1,2; restore 0,1,2 alone',
   ),
   mutation(
@@ -44,14 +44,14 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a member that was added waits for the quorum that needs it',
-    'lifecycle/join/decide',
+    'lifecycle/decision/without-data',
     'if (vacancy !== undefined)',
     'if (false)',
     'found 0; add 1 voter',
   ),
   mutation(
     'a member that was added is removed and added again',
-    'lifecycle/join/vacancy',
+    'lifecycle/decision/vacancy',
     "place.name !== '' ||",
     'true ||',
     'found 0,1,2; add 3 voter',
@@ -86,14 +86,14 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'an empty member joins through a clone',
-    'lifecycle/join/trust',
+    'lifecycle/decision/trust',
     'if (isThere)',
     'if (true)',
     'found 0,1,2; neighbour 1 clone-early',
   ),
   mutation(
     "an empty member joins the cluster that a copy's peer names",
-    'lifecycle/join/trust',
+    'lifecycle/decision/trust',
     '&& lists(standing, [...this.#confirmed])',
     '',
     'found 0; neighbour 0 force-added',
@@ -107,7 +107,7 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a reverted founder makes the others set their data aside',
-    'lifecycle/join/judge-start',
+    'lifecycle/decision/judge-start',
     'standing.removed?.includes(own.memberId) ??',
     '',
     'found 0; add 1 voter; add 2 voter; revert 0; reboot 1,2',

@@ -2,13 +2,22 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
 import { expectNotSuperseded } from '../../datadir/refusal.ts';
-import { historyOf, memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
-import { checkSeparateRestores } from './separate-restores.ts';
+import {
+  checkOpened,
+  historyOf,
+  memberOf,
+  peerUrlsOf,
+  standingOf,
+  testProcess,
+} from '../testing/fixtures.ts';
 
 const restored = { ...historyOf(1), kind: 'restored' as const, id: undefined };
 const initialCluster = [1, 2, 3].map((id) => `m${id}=${peerUrlsOf(id)}`).join();
 const running = (ids: number[], history: MemberStanding['history']) =>
-  ({ kind: 'member', history, members: ids.map((id) => memberOf(id)) }) as unknown as Standing;
+  standingOf(
+    ids.map((id) => memberOf(id)),
+    { history },
+  );
 
 /** Starts m1, which was restored as the only member at the URL of `storedAs`. */
 function start(t: TestContext, { storedAs = 1, flags = {}, history = restored as object }, peer?: Standing) {
@@ -19,8 +28,7 @@ function start(t: TestContext, { storedAs = 1, flags = {}, history = restored as
     assert.deepEqual(own.asked, [], 'it announces itself before it asks');
     return 'own';
   };
-  const config = { initialCluster, ...flags } as never;
-  const started = checkSeparateRestores(own as never, config, [memberOf(storedAs)], announce);
+  const started = checkOpened({ ...own, announce }, [memberOf(storedAs)], { initialCluster, ...flags });
   return { started, expectNoRefusal: () => expectNotSuperseded(own.disk, own.paths.memberDir) };
 }
 

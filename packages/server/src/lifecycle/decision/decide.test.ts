@@ -39,7 +39,15 @@ function seeing(b: Standing, c: Standing, rest: Partial<Observation> = {}, more:
     { role: 'founder', urls: url('c'), standing: c },
     ...more,
   ];
-  const own = { mayReplace: true, name: 'a', token: 'a', unusable: undefined, history: undefined, plan };
+  const own = {
+    mayReplace: true,
+    mayFound: true,
+    name: 'a',
+    token: 'a',
+    unusable: undefined,
+    history: undefined,
+    plan,
+  };
   return { ...own, peers, previous: peers, hasListened: true, archive: 'empty', ...rest };
 }
 
@@ -288,9 +296,9 @@ test('a place that was added is taken, unless its member may have voted', () => 
   assert.equal(outcome(seeing(listing(true), silent)), 'take place');
   assert.equal(outcome(seeing(listing(false), listing(false))), 'take place');
   assert.match(outcome(seeing(listing(false), silent)), /^wait/);
-  assert.equal(outcome(seeing(listing(false), silent, { wasAdded: true })), 'take place');
+  assert.equal(outcome(seeing(listing(false), silent, { mayFound: false })), 'take place');
   const newer = listing(false, { ...place, clientURLs: ['client'] });
-  assert.match(outcome(seeing(listing(false), newer, { wasAdded: true })), /^wait/);
+  assert.match(outcome(seeing(listing(false), newer, { mayFound: false })), /^wait/);
   assert.equal(outcome(seeing(listing(true), silent, { unusable: damaged })), 'join, replacing [5]');
   assert.equal(outcome(seeing(listing(true), silent, { unusable: damaged, formerId: 4n })), 'take place');
   const learner = listing(true, { ...place, isLearner: true });

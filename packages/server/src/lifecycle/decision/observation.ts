@@ -1,7 +1,17 @@
+// What is known of a process without usable data, and what `decide` may say of it.
+import { hex64 } from '@quorate/base';
 import { compareHistories, type FoundedCluster, type History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { MemberStanding, Standing, UnusableData } from '../../contracts/healing.ts';
+import type {
+  MemberStanding,
+  OpenedIdentity,
+  Permits,
+  Roster,
+  Standing,
+  UnusableData,
+} from '../../contracts/healing.ts';
 import type { RecoveryPoint } from '../../contracts/peer-report.ts';
+import { hasStarted } from '../../datadir/evidence/authority.ts';
 import type { Step } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { type LastWrites, pointFor } from '../../datadir/evidence/unrecovered-writes.ts';
@@ -22,9 +32,18 @@ export interface RunningPeer extends Peer {
   readonly standing: MemberStanding;
 }
 
-export interface Observation {
-  /** --self-heal. Without it, no decision changes the membership or sets data aside. */
-  readonly mayReplace: boolean;
+/** What --join knows, which permits a member to add itself as a learner. */
+export interface Enrolment {
+  /** The response of the client URLs, or why there is none. */
+  readonly roster: Roster | { readonly problem: string; readonly isPermanent: boolean };
+  /** The learner that an earlier attempt has added. All files in the data directory then belong to it. */
+  readonly unfinished: OpenedIdentity | undefined;
+  readonly files: 'none' | 'store' | 'log';
+  readonly dataDir: string;
+}
+
+export interface Observation extends Permits {
+  readonly enrolment?: Enrolment | undefined;
   readonly name: string;
   readonly token: string;
   /** Why this member's data cannot be used. Undefined if it has none. */
@@ -41,8 +60,9 @@ export interface Observation {
   readonly maxLearners?: number | undefined;
   /** An automatic join of this data directory is unfinished. */
   readonly isJoining?: boolean;
-  /** --initial-cluster-state is `existing`. */
-  readonly wasAdded?: boolean;
+  /** The identity in a WAL that has no entries yet. */
+  readonly held?: OpenedIdentity | undefined;
+  readonly clusterVersionLimit?: string | undefined;
   /** The member that last served in that directory. Undefined for a copy. */
   readonly diskOwner?: bigint | undefined;
   /** The step that makes a copied data directory count as the original. */
@@ -70,7 +90,7 @@ export type Decision =
       readonly action: 'join';
       readonly via: readonly RunningPeer[];
       readonly replaces: readonly Removal[];
-      readonly setAside: Step;
+      readonly setAside?: Step;
     }
   /** Start as a member that an operator has added. */
   | {
@@ -79,12 +99,45 @@ export type Decision =
       readonly place: ClusterMember;
       readonly setAside?: Step;
     }
+  /** Continue the join that an earlier start has begun. */
+  | {
+      readonly action: 'resume';
+      readonly identity: OpenedIdentity;
+      readonly members: readonly ClusterMember[];
+    }
+  /** Delete what a learner of --join received before it was removed. */
+  | { readonly action: 'discard'; readonly proof: Step }
   /** Start on the data again. */
   | { readonly action: 'restart'; readonly proof?: Step }
   | { readonly action: 'inspect archive' }
   | { readonly action: 'survey again' }
   | { readonly action: 'wait'; readonly reason: string; readonly keepsWritesBeyond?: string }
   | { readonly action: 'exit'; readonly reason: string };
+
+export const AGAIN: Decision = { action: 'survey again' };
+export const wait = (reason: string): Decision => ({ action: 'wait', reason });
+export const exit = (reason: string): Decision => ({ action: 'exit', reason });
+export const isRunning = (peer: Peer): peer is RunningPeer => peer.standing.kind === 'member';
+
+export function isSelf({ token }: Observation, { role, standing }: Peer): boolean {
+  // A member need not be able to reach its own advertised URL.
+  if (standing.kind === 'silent') return role === 'own';
+  return standing.kind === 'waiting' && standing.token === token;
+}
+
+export function describeAll(peers: readonly Peer[]): string {
+  const describe = ({ urls, standing }: Peer): string => {
+    if (standing.kind === 'silent') return `${urls} does not respond (${standing.reason})`;
+    if (standing.kind === 'member')
+      return standing.members.some(hasStarted)
+        ? `${urls} is in cluster ${hex64(standing.clusterId)}`
+        : `${urls} is founding a cluster`;
+    return standing.founds === undefined
+      ? `${urls} waits to join a cluster`
+      : `${urls} is empty, and would found cluster ${hex64(standing.founds)}`;
+  };
+  return peers.map(describe).join('; ');
+}
 
 /** The recovery that has replaced the history of this member's data, if one of the peers reports it. */
 export function recoveryOf(

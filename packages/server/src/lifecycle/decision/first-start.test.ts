@@ -9,8 +9,8 @@ import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
 import { readRecord, updateRecord } from '../../datadir/record.ts';
 import { expectNotSuperseded } from '../../datadir/refusal.ts';
-import { checkFirstStart } from './first-start.ts';
-import { recordRecovery } from './survivor-position.ts';
+import { recordRecovery } from '../recover/survivor-position.ts';
+import { checkOpened } from '../testing/fixtures.ts';
 
 const [OLD, OWN, OTHER] = ['0', '1', '2'].map((digit) => digit.repeat(16)) as [string, string, string];
 const at = (index: number) => ({ index, term: 2 });
@@ -26,7 +26,7 @@ const positionOf = (historyId: string, index: number, hasStarted: boolean): Surv
   hasStarted,
 });
 const running = (id: string, fields: Partial<MemberStanding>): Standing =>
-  ({ kind: 'member', history: historyOf(id), ...fields }) as MemberStanding;
+  ({ kind: 'member', members: [], history: historyOf(id), ...fields }) as MemberStanding;
 
 /** Starts a survivor that was recovered at index 10. @returns the reason that it remembers for not starting */
 async function firstStart(
@@ -51,13 +51,9 @@ async function firstStart(
     clock: systemClock,
     logger: silentLogger,
     paths,
-    peerURLs: ['a'],
-    listed: [],
-    signal: new AbortController().signal,
-    inquirer: { members: async () => undefined },
     ask: async () => peer,
   };
-  return checkFirstStart(parts, members.slice(0, 1)).then(
+  return checkOpened(parts, members.slice(0, 1), { initialAdvertisePeerUrls: ['a'] }).then(
     () => undefined,
     ({ reason }) => {
       assert.throws(() => expectNotSuperseded(nodeDisk, paths.memberDir), { reason });

@@ -1,4 +1,4 @@
-// What a member without usable data does next, as a pure function of what it has observed. DESIGN.md gives the reasons.
+// How a member without usable data comes by an identity.
 
 import { hex64 } from '@quorate/base';
 import { compareHistories, type History } from '@quorate/storage';
@@ -17,8 +17,13 @@ import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts
 import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
 import { duplicate, lostData, setUrlBack } from '../../state/membership/wrong-history.ts';
 import { abilityIn, votersOf } from '../working-voters.ts';
+import { addOwnPlace, takeAddedPlace } from './added-place.ts';
 import {
+  AGAIN,
   type Decision,
+  describeAll,
+  isRunning,
+  isSelf,
   type Observation,
   ownUrlsOf,
   type Peer,
@@ -26,6 +31,7 @@ import {
   type RunningPeer,
   recoveryOf,
   settingAside,
+  wait,
 } from './observation.ts';
 import { misplacement } from './trust.ts';
 import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
@@ -36,18 +42,16 @@ export const UNRELATED =
   'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
 const SECOND_CLUSTER = 'To make a separate cluster from a copy, start it with --force-new-cluster instead';
 const START_WITHOUT =
-  "Start every member. If this cluster has run before, check that this member's volume is mounted. Only if it is new, you can found it without the missing ones: leave them out of --initial-cluster or the SRV records on all the others, and add them later";
+  "Start every member. If this cluster has run before, check that this member's volume is mounted. Only if it is new, you can found it without the missing ones: leave them out of --initial-cluster, the SRV records or a new discovery token on all the others, and add them later";
 const JOIN_INSTEAD =
   'To join it, start this member with --join in place of --initial-cluster, or run "etcdctl member add" and start it with --initial-cluster-state existing';
-const AGAIN: Decision = { action: 'survey again' };
 
-const wait = (reason: string): Decision => ({ action: 'wait', reason });
-const isRunning = (peer: Peer): peer is RunningPeer => peer.standing.kind === 'member';
-
-export function decide(seen: Observation): Decision {
+export function findIdentity(seen: Observation): Decision {
   const others = seen.peers.filter((peer) => !isSelf(seen, peer));
+  if (seen.enrolment !== undefined) return addOwnPlace(seen, seen.enrolment, others);
   const twin = others.find(({ role }) => role === 'own');
   if (twin !== undefined) return besideTwin(seen, twin, others);
+  if (!seen.mayReplace && !seen.mayFound && seen.unusable === undefined) return takeAddedPlace(seen, others);
   const running = others.filter(isRunning);
   const invitation = invitationToFound(seen, running);
   if (invitation !== undefined) return invitation;
@@ -246,12 +250,6 @@ function hasSuccessor(history: History | undefined, running: readonly RunningPee
   return running.some(({ standing }) => compareHistories(history, standing.history) === 'successor');
 }
 
-function isSelf({ token }: Observation, { role, standing }: Peer): boolean {
-  // A member need not be able to reach its own advertised URL.
-  if (standing.kind === 'silent') return role === 'own';
-  return standing.kind === 'waiting' && standing.token === token;
-}
-
 /**
  * Whether the peer has founded the cluster of this member's flags, and has nothing to lose. After an election has begun, this
  * member may have voted in it. --self-heal then gets a new identity, but without it the founding one is all there is.
@@ -422,15 +420,4 @@ function notConfigured({ urls }: RunningPeer): string {
     `no configured peer is running. ${urls} is, but its address may come from a copy of another cluster's data. ` +
     'Start the configured peers. Add that address to --initial-cluster only if you know that it belongs to this cluster'
   );
-}
-
-function describeAll(peers: readonly Peer[]): string {
-  const describe = ({ urls, standing }: Peer): string => {
-    if (standing.kind === 'silent') return `${urls} does not respond (${standing.reason})`;
-    if (standing.kind === 'member') return `${urls} is founding a cluster`;
-    return standing.founds === undefined
-      ? `${urls} waits to join a cluster`
-      : `${urls} is empty, and would found cluster ${hex64(standing.founds)}`;
-  };
-  return peers.map(describe).join('; ');
 }

@@ -3,7 +3,7 @@ import { FatalError, hex64 } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import { type Standing, UnusableData } from '../../contracts/healing.ts';
 import { type ClusterView, displaces, overrules } from '../../datadir/evidence/authority.ts';
-import { UNRELATED } from './decide.ts';
+import { UNRELATED } from './without-data.ts';
 
 /** Only a linearizable member list counts. That this member has no quorum at the moment proves nothing. */
 export function judgeStart(

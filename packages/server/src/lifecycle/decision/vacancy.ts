@@ -53,7 +53,7 @@ export function vacancyWithoutQuorum(
     ({ id, isLearner, peerURLs }) =>
       id === place.id || isLearner || witnesses.some(({ urls }) => sharesUrl(urls, peerURLs)),
   );
-  if (isDenied || !(isConfirmed || seen.wasAdded === true)) return undefined;
+  if (isDenied || !(isConfirmed || !seen.mayFound)) return undefined;
   // A peer that has just restarted may still be replaying its log.
   if (!seen.hasListened) return { action: 'survey again' };
   const { unusable, formerId } = seen;
