@@ -12,6 +12,7 @@ export { hasTooFewSlowSyncs } from './doctor/disks.ts';
 export * from './doctor/facts.ts';
 export { unusedWitnessNote, witnessProblemOf } from './doctor/pair.ts';
 export { roomForCopy } from './doctor/reclaim.ts';
+export { withRelayedWaits } from './doctor/relayed-waits.ts';
 export { protectsV2Keys, settingsOf } from './doctor/settings.ts';
 export { isFillingUp, QUOTA_CLEAR_SHARE } from './doctor/space.ts';
 export { historyOf } from './doctor/split.ts';

@@ -5,6 +5,9 @@ export interface Sample {
   readonly value: number;
 }
 
+const unescaped = (text: string): string =>
+  text.replace(/\\(.)/g, (_, next: string) => (next === 'n' ? '\n' : next));
+
 export class Metrics {
   readonly text: string;
   readonly #lines = new Map<string, { readonly labels: string; readonly value: number }[]>();
@@ -21,7 +24,10 @@ export class Metrics {
   samples(name: string): Sample[] {
     return (this.#lines.get(name) ?? []).map(({ labels, value }) => {
       const pairs = [...labels.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)];
-      return { labels: Object.fromEntries(pairs.map((pair) => pair.slice(1))), value };
+      return {
+        labels: Object.fromEntries(pairs.map(([, label, text = '']) => [label, unescaped(text)])),
+        value,
+      };
     });
   }
 

@@ -6,9 +6,10 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
+import { runCommand } from '../conformance/run-command.ts';
 import { CertificateAuthority, type CertificatePaths } from '../harness/certificates.ts';
 import { eventually, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
-import { temporaryDirectory } from '../harness/process.ts';
+import { command, temporaryDirectory } from '../harness/process.ts';
 import { hasGoEtcd } from '../harness/tools.ts';
 
 const LOOPBACK = ['IP:127.0.0.1', 'DNS:localhost'];
@@ -170,4 +171,29 @@ test('certificates must name an allowed host, and those for connections may be o
     return true;
   });
   assert.equal(await first.get('another-certificate'), '1');
+});
+
+test("doctor prints a waiting member's own verdict, although it cannot read the peer port", async (t) => {
+  const { cluster, flags } = await start(t, ['ours', 'ours', 'ours']);
+  const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];
+  for (const member of [second, third]) await member.end('SIGKILL');
+  cluster.wipe(third);
+  cluster.startMember(third, 'new', cluster.members, [...flags(third), '--self-heal']);
+  const relayed = (isExpected: boolean) =>
+    eventually('the relayed verdict', 20_000, async () => {
+      const page = await (await fetch(`${first.clientURL}/metrics`)).text();
+      return /^quorate_peer_waiting\{.*has no quorum/m.test(page) === isExpected || undefined;
+    });
+  await relayed(true);
+  const { stdout } = await runCommand(process.execPath, [
+    command('etcdctl'),
+    `--endpoints=${first.clientURL}`,
+    'doctor',
+  ]);
+  assert.match(
+    stdout.replace(/\s+/g, ' '),
+    /m2 is down.* m3 is running, but waiting \(waiting\): cluster \w+ at \S+ has no quorum\. .* run "etcdutl recover" on/,
+  );
+  await third.end('SIGKILL');
+  await relayed(false);
 });

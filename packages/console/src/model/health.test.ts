@@ -24,6 +24,17 @@ test('a single member gets a calm message only while it has no finding', () => {
   assert.notEqual(healthOf([member('1', 'etcd_server_has_leader 0')]).tolerance.tone, 'good');
 });
 
+test('a member that the page cannot reach is described in its own words, which a peer passes on', () => {
+  const relayed =
+    'quorate_peer_waiting{To="2",state="waiting",reason="run \\"etcdctl member update\\" {now}"} 1';
+  const { findings, conditions } = healthOf([member('1', ...LEADER, relayed), member('2'), member('3')]);
+  assert.deepEqual([conditions.get('2'), conditions.get('3')], ['waiting', 'down']);
+  assert.match(
+    String(findings[0]?.problem),
+    /m2 is running, but waiting \(waiting\): run "etcdctl member update" \{now\}/,
+  );
+});
+
 test('health is good only without findings', () => {
   assert.equal(toneOf([member('1', ...LEADER)]), 'good');
   assert.equal(

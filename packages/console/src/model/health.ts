@@ -13,6 +13,7 @@ import {
   toleranceOf,
   unusedWitnessNote,
   type Verdict,
+  withRelayedWaits,
 } from '@quorate/admin';
 
 export interface Health {
@@ -48,7 +49,8 @@ const SINGLE_MEMBER: Verdict = {
   detail: 'It is the only member. A cluster of three can survive the failure of one.',
 };
 
-export function assessHealth(facts: ClusterFacts, { neverReached, isStalled }: Observations): Health {
+export function assessHealth(observed: ClusterFacts, { neverReached, isStalled }: Observations): Health {
+  const facts = withRelayedWaits(observed);
   const conditions = new Map(facts.members.map((member) => [member.id, conditionOf(facts, member)]));
   if (responding(facts).length === 0) {
     const detail = 'This page cannot read the /metrics of any member. Run etcdctl doctor.';

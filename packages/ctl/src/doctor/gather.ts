@@ -13,6 +13,7 @@ import {
   responding,
   type Space,
   scraped,
+  withRelayedWaits,
   witnessProblemOf,
 } from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
@@ -255,7 +256,7 @@ async function examineCluster(
       unchecked.add(
         'whether a process waits at such an endpoint with its client port closed. Read its log, or pass a URL of its --listen-metrics-urls in --endpoints',
       );
-    return { facts: { ...facts, space, waitingEndpoints }, unchecked: [...unchecked] };
+    return { facts: withRelayedWaits({ ...facts, space, waitingEndpoints }), unchecked: [...unchecked] };
   } finally {
     for (const client of clients.values()) (await client).close();
   }

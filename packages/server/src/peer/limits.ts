@@ -91,6 +91,8 @@ export let SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 
 /** How long `/downgrade/enabled` waits for a read index before it responds from local state. */
 export const QUORUM_WAIT_MS = 500;
+/** A longer reason for waiting is cut off before it goes into a header. */
+export const MAX_RELAYED_WAIT_CHARS = 2000;
 /** A peer that takes longer to respond to `GET /self-heal` counts as silent for that attempt. */
 export const STANDING_TIMEOUT_MS = 2000;
 

@@ -14,6 +14,7 @@ import { Prober } from './prober.ts';
 import { Pipeline } from './raft/pipeline.ts';
 import { StreamReader } from './raft/stream-reader.ts';
 import { type Outgoing, StreamWriter } from './raft/stream-writer.ts';
+import type { RelayedWait } from './requests/relayed-wait.ts';
 
 /** The events that a peer reports to the transport. */
 export interface PeerHooks {
@@ -63,6 +64,7 @@ export class Peer {
   readonly #packetSizes: PacketSizeCheck;
   readonly #pipeline: Pipeline;
   readonly #dropWarnings = new Throttle(REPORT_INTERVAL_MS);
+  #polled: { readonly wait: RelayedWait | undefined; readonly activeSinceMs: number | undefined } | undefined;
 
   constructor(options: PeerOptions) {
     const { id, identity, client, clock, logger, hooks, timeouts } = options;
@@ -138,6 +140,15 @@ export class Peer {
   }
 
   /** The live counters. Per-connection totals are summed on each access. */
+  noteWait(wait: RelayedWait | undefined): void {
+    this.#polled = { wait, activeSinceMs: this.status.activeSinceMs };
+  }
+
+  /** What the peer was waiting for at the last poll, unless it has connected or disconnected since. */
+  get wait(): RelayedWait | undefined {
+    return this.#polled?.activeSinceMs === this.status.activeSinceMs ? this.#polled?.wait : undefined;
+  }
+
   get counters(): PeerCounters {
     const counters = this.#counters;
     const [writers, readers] = [this.#writers, this.#readers];

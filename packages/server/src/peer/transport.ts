@@ -15,6 +15,7 @@ import { Peer, type PeerHooks, type StreamTimeouts } from './peer.ts';
 import { Pipeline } from './raft/pipeline.ts';
 import type { Outgoing } from './raft/stream-writer.ts';
 import { leaseTimeToLive, promoteMember, renewLease, renewLeases } from './requests/leader-requests.ts';
+import { waitIn } from './requests/relayed-wait.ts';
 import { RenewalBatcher } from './requests/renewal-batch.ts';
 import { reportIn } from './requests/report.ts';
 import type { SnapshotSender } from './snapshot-transfer/sender.ts';
@@ -196,7 +197,10 @@ export class EtcdTransport implements PeerTransport {
     const headers = requestHeaders(this.identity);
     this.#options.client.ask(
       { method: 'GET', url, path: REPORT_PATH, headers, timeoutMs },
-      (_error, response) => done(reportIn(response)),
+      (_error, response) => {
+        this.#peers.get(id)?.noteWait(response && waitIn(response.headers));
+        done(reportIn(response));
+      },
     );
   }
 

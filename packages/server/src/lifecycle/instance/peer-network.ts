@@ -241,6 +241,7 @@ export class PeerNetwork {
       id: peer.id,
       isActive: peer.status.activeSinceMs !== undefined,
       counters: peer.counters,
+      wait: peer.wait,
     }));
   }
 

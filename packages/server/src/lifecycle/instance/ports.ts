@@ -12,6 +12,8 @@ import { respond } from '../../api/ops/ops-http.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../../contracts/lifecycle.ts';
 import type { Logger } from '../../logging/logger.ts';
+import { REPORT_PATH } from '../../peer/http/paths.ts';
+import { announceWait } from '../../peer/requests/relayed-wait.ts';
 import { refusingClients } from '../tls/peer-certificates.ts';
 import type { MemberTls } from '../tls/tls.ts';
 import { createClientServer } from './client-server.ts';
@@ -46,6 +48,7 @@ export class Ports {
     const members = refusingClients(config, peers, onConnectionError);
     this.#peerServer = createServer({
       http: guardPeerPort((request, response) => {
+        if (request.url === REPORT_PATH) announceWait(response, state);
         if (request.url?.split('?', 1)[0] !== '/readyz') return members(request, response);
         // The peer port serves /readyz too, because tools know only a member's client and peer URLs.
         request.resume();

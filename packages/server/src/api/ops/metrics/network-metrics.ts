@@ -2,6 +2,7 @@
 import { hex64 } from '@quorate/base';
 import type { WireServer } from '@quorate/wire';
 import type { PeerCounters } from '../../../peer/peer-counters.ts';
+import type { RelayedWait } from '../../../peer/requests/relayed-wait.ts';
 import type {
   SenderCounters,
   SnapshotReceiveCounters,
@@ -13,6 +14,7 @@ export interface PeerView {
   readonly id: bigint;
   readonly isActive: boolean;
   readonly counters: PeerCounters;
+  readonly wait?: RelayedWait | undefined;
 }
 
 /** What the page needs of the network. */
@@ -98,6 +100,12 @@ export function addNetworkMetrics(page: Exposition, network: NetworkView): void 
     'quorate_peer_drops_large_packets',
     'Whether small packets reach the peer while large ones do not.',
     by('To', (counters) => Number(counters.dropsLargePackets), true),
+  );
+  page.gauges(
+    'quorate_peer_waiting',
+    'A peer that runs but does not serve clients, with its own state and reason.',
+    () =>
+      network.peers().flatMap(({ id, wait }): Sample[] => (wait ? [[{ To: hex64(id), ...wait }, 1]] : [])),
   );
   page.histograms('etcd_network_peer_round_trip_time_seconds', 'Peer round-trip time in seconds.', () =>
     network.peers().map((peer) => [{ To: hex64(peer.id) }, peer.counters.roundTrips] as const),
