@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestMember } from '../harness/cluster.ts';
@@ -100,6 +100,32 @@ test('three members bootstrap through the v3 API, ours', async () => {
       three(['--discovery-token', 't3', '--discovery-endpoints', `http://127.0.0.1:${clientPort}`]),
       checkCluster,
     );
+  });
+});
+
+test('wiped members that register again do not found an empty cluster while the one with the data is down', async () => {
+  await withRegistry('ours', async ({ clientPort }) => {
+    await put(clientPort, '/_etcd/registry/t5/_config/size', '3');
+    const args = ['--discovery-token', 't5', '--discovery-endpoints', `http://127.0.0.1:${clientPort}`];
+    await withMembers(three(args), async (members) => {
+      await checkCluster(members);
+      const [kept, ...wiped] = members as [TestMember, ...TestMember[]];
+      await Promise.all(members.map((member) => member.end('SIGKILL')));
+      for (const member of wiped) {
+        rmSync(member.dataDir, { recursive: true });
+        member.log = '';
+        member.start(args);
+      }
+      for (const member of wiped) {
+        const decided = new RegExp(`ready to serve|${kept.peerURL} does not respond`);
+        const [said] = await eventually(
+          'a verdict',
+          60_000,
+          async () => decided.exec(member.log) ?? undefined,
+        );
+        assert.match(said, /does not respond/);
+      }
+    });
   });
 });
 

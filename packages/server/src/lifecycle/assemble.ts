@@ -13,7 +13,7 @@ import { restoreCopiedSnapshot } from './bootstrap/copied-snapshot.ts';
 import { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
-import { listedUrls } from './instance/membership-warning.ts';
+import { listedIn, listedUrls } from './instance/membership-warning.ts';
 import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
 import { createShared, type Shared } from './instance/shared.ts';
@@ -110,7 +110,7 @@ function chooseRoute(
   config: ServerConfig,
   shared: Pick<Shared, 'logger' | 'metrics' | 'state'> & { readonly tls: MemberTls },
 ): Route<RunningInstance> {
-  const { selfHeal, join, archive } = config;
+  const { selfHeal, join, archive, discovery } = config;
   const { logger, state } = shared;
   const parts: RouteParts = {
     mayReplace: selfHeal !== undefined,
@@ -120,6 +120,10 @@ function chooseRoute(
     maxLearners: config.maxLearners,
     clusterVersionLimit: config.clusterVersionLimit,
     mayFound: config.initialClusterState === 'new' && join === undefined,
+    asksNobody:
+      !(selfHeal || join || archive) &&
+      discovery.kind === 'none' &&
+      listedIn(config.initialCluster).size <= 1,
     paths: dataPaths(config.dataDir, config.walDir),
     disk: nodeDisk,
     clock: systemClock,

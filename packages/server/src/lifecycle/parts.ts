@@ -50,6 +50,8 @@ export interface RouteParts extends Permits {
   /** All peer URLs in --initial-cluster. The flag is not validated, so it may still have this member's former URL. */
   readonly listed?: readonly string[];
   readonly clusterVersionLimit?: string;
+  /** The flags name no peer, service or archive that an empty member would ask. */
+  readonly asksNobody?: boolean;
   readonly maxLearners?: number;
   readonly paths: DataPaths;
   readonly disk: Disk;

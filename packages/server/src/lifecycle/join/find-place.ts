@@ -119,6 +119,8 @@ class Search {
   }
 
   async run(signal: AbortSignal): Promise<MemberOrigin | undefined> {
+    const founded = await this.#foundAtOnce(signal);
+    if (founded !== undefined) return founded;
     const newFiles = reportingDiskErrors(() => watchAbsentFiles(this.#parts.disk, this.#parts.paths));
     const close = await this.#parts.network.listen({
       standing: () => {
@@ -159,6 +161,19 @@ class Search {
     } finally {
       close();
     }
+  }
+
+  /** Spares a sole founder from opening its ports twice. With any other verdict, or a name that does not resolve yet, it opens them. */
+  async #foundAtOnce(signal: AbortSignal): Promise<MemberOrigin | undefined> {
+    const { asksNobody, mayFound } = this.#parts;
+    if (!asksNobody || !mayFound || this.#unusable !== undefined) return undefined;
+    const decision = await this.#survey(true).then(
+      (seen) => decide(seen),
+      (error: unknown) => {
+        if (error instanceof FatalError) throw error;
+      },
+    );
+    return decision?.action === 'found' ? this.#act(decision, signal) : undefined;
   }
 
   #plan(): Seeds['plan'] {

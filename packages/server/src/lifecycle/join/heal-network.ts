@@ -19,7 +19,6 @@ import { fail } from '../../peer/http/respond.ts';
 import { askStanding, requestChange, respondWithStanding } from '../../peer/requests/healing.ts';
 import { parseMemberUrls } from '../../state/membership/urls.ts';
 import type { RunningPeer } from '../decision/observation.ts';
-import { listedIn } from '../instance/membership-warning.ts';
 import { type PortParts, Ports } from '../instance/ports.ts';
 import type { HealNetwork, Reception, Seeds } from '../parts.ts';
 import { NotYet } from './engine.ts';
@@ -94,7 +93,6 @@ export class RealHealNetwork implements HealNetwork {
 
   async listen(reception: Reception): Promise<() => void> {
     const { config, metrics } = this.#parts;
-    if (foundsAtOnce(config)) return () => {};
     const ports = new Ports(this.#parts);
     try {
       await ports.open(
@@ -115,11 +113,6 @@ export class RealHealNetwork implements HealNetwork {
   disconnect(): void {
     this.#client.close();
   }
-}
-
-/** A sole founder asks nobody and waits for nothing, so only its member opens the ports and locks the directory. */
-function foundsAtOnce({ selfHeal, join, archive, discovery, initialCluster }: PortParts['config']): boolean {
-  return !(selfHeal || join || archive) && discovery.kind === 'none' && listedIn(initialCluster).size <= 1;
 }
 
 async function joinSeeds(client: JoinClient, advertised: readonly string[]): Promise<Seeds> {

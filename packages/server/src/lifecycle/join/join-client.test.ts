@@ -127,7 +127,6 @@ test('a waiting process holds its directory and its peer port, tells its standin
   const own = testProcess(t);
   const [url, clientUrl] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
   const config = configOf(
-    '--self-heal',
     `--data-dir=${own.paths.dataDir}`,
     `--listen-peer-urls=${url}`,
     `--listen-client-urls=${clientUrl}`,
