@@ -1,6 +1,6 @@
 // "Empty is not new" and "one cluster", with default flags. See packages/server/src/lifecycle/DESIGN.md.
 import assert from 'node:assert/strict';
-import { cpSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { identityOf, run } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
@@ -51,21 +51,33 @@ test('a majority without its volumes waits for the member that has the data, and
   assert.equal(await unmounted[0].get('key'), 'kept');
 });
 
-test('a copy waits while its source is down, and serves once the cluster lists its address', async (t) => {
-  const { cluster, members } = await startThree(t);
-  const [first, , source] = members;
-  const { id } = await source.status();
-  await stop([source]);
-  const copy = await cluster.make('ours');
-  cpSync(source.dataDir, copy.dataDir, { recursive: true });
-  cluster.startMember(copy, 'new', [copy]);
-  await says(copy, /etcdctl member update/);
-  await eventually('the update', 30_000, () =>
-    first.call('cluster/member/update', { ID: id, peerURLs: [copy.peerURL] }),
-  );
-  await cluster.healthy([copy]);
-  assert.equal(await copy.get('key'), 'kept');
-});
+for (const kind of ['copy', 'clone of a whole volume'])
+  test(`a ${kind} waits while its source is down, and serves once the cluster lists its address`, async (t) => {
+    const { cluster, members } = await startThree(t);
+    const [first, , source] = members;
+    const { id } = await source.status();
+    await eventually(
+      'its home',
+      30_000,
+      async () => readFileSync(`${source.dataDir}/member/record`, 'utf8').includes('"home"') || undefined,
+    );
+    await source.end('SIGTERM');
+    const copy = await cluster.make('ours');
+    if (kind === 'copy') {
+      cpSync(source.dataDir, copy.dataDir, { recursive: true });
+      cluster.startMember(copy, 'new', [copy]);
+    } else {
+      // A renamed directory keeps its inode numbers, as a clone does.
+      renameSync(source.dataDir, copy.dataDir);
+      copy.start([`--name=${source.name}`]);
+    }
+    await says(copy, /etcdctl member update/);
+    await eventually('the update', 30_000, () =>
+      first.call('cluster/member/update', { ID: id, peerURLs: [copy.peerURL] }),
+    );
+    await cluster.healthy([copy]);
+    assert.equal(await copy.get('key'), 'kept');
+  });
 
 test(`a copy of the data of ${LAST_RELEASE} waits under its source's name, until an operator vouches for it`, {
   skip: missing(released('bin/etcd')),

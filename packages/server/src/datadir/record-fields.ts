@@ -16,7 +16,7 @@ interface Fields {
   /** The WAL may lack acknowledged entries up to this index. 0 if the index is unknown, as after a torn tail. */
   readonly catchUp: number;
   /**
-   * The identity of the directory in which the member last served, and the peer URLs on which the flags and the cluster agreed. Both
+   * The identity of the directory in which the member last served, and its peer URLs there; with --self-heal, the last on which the cluster agreed. Both
    * are empty once an operator has cleared the field.
    */
   readonly home: { readonly directory: string; readonly peerURLs: readonly string[] };

@@ -43,7 +43,7 @@ function judgeIdentity(seen: OpenedData): Verdict | undefined {
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || sharesUrl(own.peerURLs, seen.configured.flat());
   const isCopy = mayReplace ? namesOther || (isRenamed && hasCompany) : namesOther && isRenamed;
-  // A clone of a whole volume passes for the original. --self-heal has its own evidence for a move; see ../join/follow-move.ts.
+  // --self-heal has its own evidence for a move; see ../join/follow-move.ts.
   const isSuspect =
     directory === 'copy' ||
     (directory === 'original' && isRenamed) ||

@@ -230,7 +230,7 @@ function relocate(
       ? `run "etcdctl member update ${hex64(id)} --peer-urls=${ownUrls}"`
       : `stop this member, ${seen.clearHome} and start it again, because it has found no quorum to record the move`;
   return wait(
-    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}. ${quorate.length > 0 ? '' : `${ALL_MOVED_ADVICE}. `}${SECOND_CLUSTER}`,
+    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}. If only --initial-advertise-peer-urls is wrong, correct it. ${quorate.length > 0 ? '' : `${ALL_MOVED_ADVICE}. `}${SECOND_CLUSTER}`,
   );
 }
 

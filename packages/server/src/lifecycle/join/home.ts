@@ -4,6 +4,7 @@ import { DiskError } from '@quorate/base';
 import type { MemberOrigin } from '../../contracts/healing.ts';
 import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
+import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { readRecordIfIntact, updateRecordInBackground } from '../../datadir/record.ts';
 import type { MemberRecord } from '../../datadir/record-fields.ts';
 import type { RouteParts } from '../parts.ts';
@@ -14,12 +15,19 @@ type Parts = Pick<RouteParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>
 const homeOf = ({ disk, paths }: Parts): MemberRecord['home'] => readRecordIfIntact(disk, paths)?.home;
 
 /** See `MemberOrigin`. Go etcd records no home, and releases up to 0.10 did so only with --self-heal. @throws FatalError */
-export function judgeDirectory(parts: Parts): MemberOrigin['directory'] {
+function judgeDirectory(parts: Parts): MemberOrigin['directory'] {
   const home = reportingDiskErrors(() => homeOf(parts));
   if (home === undefined) return 'unknown';
   if (home.directory === '') return undefined;
   const present = parts.identifyDirectory?.(parts.paths.memberDir) ?? '';
   return isSameDirectory(home.directory, present) ? 'original' : 'copy';
+}
+
+/** A clone of a whole volume has its original's identity, so at another peer URL only --self-heal's own evidence tells it from a move. */
+export function judgeHome(parts: RouteParts): MemberOrigin['directory'] {
+  const directory = judgeDirectory(parts);
+  const hasMoved = directory === 'original' && !sharesUrl(homeUrls(parts), parts.peerURLs);
+  return hasMoved && !parts.mayReplace ? 'unknown' : directory;
 }
 
 /** @throws FatalError */

@@ -385,6 +385,17 @@ test('a member with data restarts without asking, and learns whether it is a cop
   }
 });
 
+test('without --self-heal, a directory is the original only at the peer URL at which it last served', async (t) => {
+  const world = setUp(t, { mayReplace: false });
+  world.writeData();
+  world.setRecord({ home: { directory: '5', peerURLs: peerUrlsOf(9) } });
+  Object.assign(world.members[0]!, { peerURLs: peerUrlsOf(9) });
+  const attempt = await world.attempt();
+  assert.equal(attempt.settings.origin?.directory, 'unknown');
+  await attempt.complete(world.instance);
+  assert.equal((await world.attempt()).settings.origin?.directory, 'original');
+});
+
 test('a copy restarts where the cluster lists it, and the data of another member exits after a wait', async (t) => {
   const [moved, copied] = [setUp(t), setUp(t)];
   moved.writeData();

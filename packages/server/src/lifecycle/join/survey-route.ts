@@ -12,7 +12,7 @@ import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
 import { NotYet, promote } from './engine.ts';
 import { findPlace, RESTART } from './find-place.ts';
 import { followMove } from './follow-move.ts';
-import { homeUrls, judgeDirectory, recordHome } from './home.ts';
+import { homeUrls, judgeHome, recordHome } from './home.ts';
 import { forgetPeers, isJoining } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
 
@@ -60,7 +60,9 @@ export class SurveyRoute implements Route {
       complete: async (learner) => {
         watch.end();
         const listed = learner.member.membership.member(learner.member.memberId)?.peerURLs ?? [];
-        const recorded = this.#recordHome(sharesUrl(listed, parts.peerURLs) ? parts.peerURLs : undefined);
+        // With --self-heal, the former URLs stay in the record until `followMove` has told the cluster.
+        const isAgreed = !mayReplace || sharesUrl(listed, parts.peerURLs);
+        const recorded = this.#recordHome(isAgreed ? parts.peerURLs : undefined);
         // The start ends without waiting, because a signal during a start ends the process without a clean stop.
         if (!mayReplace) return;
         await recorded;
@@ -115,7 +117,7 @@ export class SurveyRoute implements Route {
     const restarts = unusable === undefined && hasData(parts.disk, parts.paths);
     const place = restarts ? undefined : await findPlace(parts, unusable, signal);
     if (place !== undefined) return place;
-    const directory = judgeDirectory(parts);
+    const directory = judgeHome(parts);
     return { ...RESTART, directory, lacksStore: parts.mayReplace && lacksStore(parts.disk, parts.paths) };
   }
 

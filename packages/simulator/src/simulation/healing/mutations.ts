@@ -183,7 +183,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a copy with the name of its source takes its place',
     'join/survey-route',
-    'directory = judgeDirectory(parts)',
+    'directory = judgeHome(parts)',
     "directory = 'original'",
     'copyElsewhere',
   ),
