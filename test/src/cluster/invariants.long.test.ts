@@ -71,7 +71,7 @@ for (const kind of ['copy', 'clone of a whole volume'])
       renameSync(source.dataDir, copy.dataDir);
       copy.start([`--name=${source.name}`]);
     }
-    await says(copy, /etcdctl member update/);
+    await says(copy, /If it has moved here.*etcdctl member update/);
     await eventually('the update', 30_000, () =>
       first.call('cluster/member/update', { ID: id, peerURLs: [copy.peerURL] }),
     );
