@@ -24,6 +24,8 @@ export class Operator {
   readonly #world: World;
   #errand: string | undefined;
   #calm = false;
+  /** An index by which the last member to join had become a voter. */
+  #joinedIndex = 0;
   #known: readonly ClusterMember[] = [];
 
   constructor(world: World) {
@@ -100,6 +102,10 @@ export class Operator {
   rot(node: SimNode, draw: Draw, kind: 'rot' | 'zeroedSector'): void {
     const world = this.#world;
     if (world.nodes.length < 3 || this.#calm || !node.isUp) return;
+    // A survivor that still counts two voters needs this member's vote, so the cluster cannot survive the loss of this disk yet.
+    const knowsThird = (other: SimNode): boolean =>
+      other !== node && (other.member?.appliedIndex() ?? 0) >= this.#joinedIndex;
+    if (world.nodes.length === 3 && this.#joinedIndex > 0 && !world.nodes.some(knowsThird)) return;
     this.#run(`rot on ${node.name}`, async () => {
       const hasStrayed = kind === 'rot' && draw.chance(0.3);
       if (hasStrayed) sendAstray(node.disk, draw);
@@ -214,7 +220,10 @@ export class Operator {
       wasUp ||= node.isUp;
       if (!wasUp) continue;
       const self = mine();
-      if (self?.isLearner === false) return;
+      if (self?.isLearner === false) {
+        this.#joinedIndex = this.#freshest()?.member?.appliedIndex() ?? this.#joinedIndex;
+        return;
+      }
       // Even the member that has applied the most may not have applied the addition yet.
       if (self === undefined) continue;
       const answer = await this.#ask(op('memberPromote', { id: self.id }), draw);

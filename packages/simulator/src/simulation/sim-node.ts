@@ -115,6 +115,8 @@ export class SimNode {
   joining: (() => string) | undefined;
   state: NodeState = 'down';
   member: Member | undefined;
+  /** The current or last member. A response that takes several turns can end after its member has stopped to install a snapshot. */
+  lastMember: Member | undefined;
   instance: RunningInstance | undefined;
   /** Set while the client port is open. */
   router: GrpcRouter | undefined;
@@ -320,7 +322,7 @@ export class SimNode {
         opened = member;
         instance.serve(events.signal).catch(events.onFatal);
         this.instance = instance;
-        this.member = member;
+        this.member = this.lastMember = member;
         slowDownSlicedWrites(member, this.clock);
         this.memberId = member.memberId;
         this.state = 'up';

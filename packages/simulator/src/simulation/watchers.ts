@@ -29,6 +29,7 @@ export class Watcher {
   /** The events of a response whose last fragment has not arrived. */
   #fragments: Event[] = [];
   #streamToken: string | undefined;
+  #isLoggingIn = false;
 
   constructor(world: World, number: number) {
     this.#world = world;
@@ -99,10 +100,14 @@ export class Watcher {
 
   /**
    * Logs in again, unless a new token has arrived since the stream was opened. Otherwise the result of a slow login would always
-   * be discarded.
+   * be discarded. Each login is a log entry, so one at every reopened stream would outpace a slow cluster for ever.
    */
   #logIn(node: SimNode): void {
-    if (this.#client.headers({})['token'] === this.#streamToken) this.#client.logIn(node, () => {});
+    if (this.#isLoggingIn || this.#client.headers({})['token'] !== this.#streamToken) return;
+    this.#isLoggingIn = true;
+    this.#client.logIn(node, () => {
+      this.#isLoggingIn = false;
+    });
   }
 
   #close(): void {

@@ -67,7 +67,7 @@ export class ModelChecker {
       ? { code: outcome.code, message: outcome.message }
       : (toPlain(outcome) as Expected);
     const { memberId, name } = node;
-    this.afterApply(node, (index) => {
+    this.afterApply({ member: node.lastMember }, (index) => {
       const named = (actual['header'] as ResponseHeader | undefined)?.memberId ?? memberId;
       const problem = named !== memberId ? ' names another member' : this.#judge(exchange, actual, index);
       this.#undecided.delete(exchange);
