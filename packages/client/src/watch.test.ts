@@ -363,3 +363,46 @@ test('a watch goes on at another member when its own falls silent', async () => 
   await until(() => seen.values.length === 1);
   assert.deepEqual(seen.values, ['elsewhere']);
 });
+
+/** Two watches on a member that is then frozen. The other member has compacted past the watch of `a`, but not that of `b`. */
+async function leaveFrozenMember() {
+  const [first, second] = [await new FakeMember().start(), await new FakeMember().start()];
+  const relay = await Relay.start(first.port);
+  const client = new EtcdClient({ endpoints: [relay.endpoint, second.endpoint], healthCheckIntervalMs: 100 });
+  running.push(first, second, relay, { stop: () => client.close() });
+  const put = (key: string, value: string): void => {
+    for (const { store } of [first, second]) store.put(Buffer.from(key), Buffer.from(value));
+  };
+  const [behind, ahead] = [new Collector(), new Collector()];
+  const watch = client.watch({ key: Buffer.from('a') }, behind);
+  client.watch({ key: Buffer.from('b'), startRevision: 4 }, ahead);
+  await until(() => behind.created + ahead.created === 2);
+  const thaw = relay.freeze();
+  for (const value of ['1', '2']) put('a', value);
+  put('b', 'elsewhere');
+  second.store.compacted = 3;
+  await until(() => ahead.values.length === 1);
+  return { first, second, relay, put, thaw, watch, behind, ahead };
+}
+
+test('a watch that is compacted at the other members gets every event when its frozen member recovers', async () => {
+  const { first, put, thaw, watch, behind, ahead } = await leaveFrozenMember();
+  await until(() => watch.stale || watch.done);
+  assert.equal(watch.error, undefined);
+  thaw();
+  await until(() => behind.values.length === 2);
+  // It then moves, and the stream on the former member ends.
+  await until(() => !watch.stale);
+  put('a', '3');
+  await until(() => first.store.streams.size === 0);
+  put('a', '4');
+  await until(() => behind.values.length >= 4);
+  assert.deepEqual([behind.values, ahead.values, watch.stale], [['1', '2', '3', '4'], ['elsewhere'], false]);
+});
+
+test('such a watch fails as compacted once the connection to its member breaks', async () => {
+  const { relay, watch } = await leaveFrozenMember();
+  relay.stop();
+  await until(() => watch.done);
+  assert.ok(hasMessage(watch.error, errors.compacted));
+});

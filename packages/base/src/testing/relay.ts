@@ -40,6 +40,15 @@ export class Relay {
     this.#isDead = true;
   }
 
+  /** Delays all data, as when a process is suspended. @returns the function that ends it */
+  freeze(): () => void {
+    const sockets = [...this.#sockets];
+    for (const socket of sockets) socket.pause();
+    return () => {
+      for (const socket of sockets) socket.resume();
+    };
+  }
+
   stop(): void {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();

@@ -72,14 +72,8 @@ export const OVERLOADED_START_MS = 5_000;
 
 /** How often a watch stream asks for the member's revision. */
 export const WATCH_PROGRESS_INTERVAL_MS = 1_000;
-/**
- * If a watch would fail as compacted at the other members, it stays on its unhealthy member for this long, and checks at this
- * interval.
- */
+/** If a watch fails as compacted at the other members, it waits for this long for its unhealthy member to recover. */
 export const COMPACTED_WATCH_WAIT_MS = 30_000;
-export const COMPACTED_WATCH_POLL_MS = 250;
-/** Such a watch moves earlier if the member ignores this many checks in a row. */
-export const COMPACTED_WATCH_SILENT_POLLS = 6;
 /** Reads in flight while the watches of one stream check for a rollback. */
 export const CONCURRENT_ROLLBACK_CHECKS = 64;
 /** How much of its last value a watch remembers for that check. */

@@ -2,13 +2,10 @@
  * Runs many watches on one stream. When the stream breaks, the hub opens another, and each watch resumes after the last
  * revision that it delivered, so no event is lost or repeated.
  */
-import { Backoff, GrpcCode, sleep, systemClock } from '@quorate/base';
+import { Backoff, GrpcCode } from '@quorate/base';
 import { services, WatchCreateRequest, WatchResponse } from '@quorate/proto';
 import { type CallStatus, type ClientStream, GrpcError } from '@quorate/wire';
 import {
-  COMPACTED_WATCH_POLL_MS,
-  COMPACTED_WATCH_SILENT_POLLS,
-  COMPACTED_WATCH_WAIT_MS,
   CONCURRENT_ROLLBACK_CHECKS,
   FOLLOWING_PAUSE_MS,
   MAX_LOGINS,
@@ -16,10 +13,11 @@ import {
   STREAM_RESUME_MIN_MS,
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
+import { FormerStream } from './former-stream.ts';
 import { isTransient, ROLLED_BACK } from './request-error.ts';
 import { isEndedBy, notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
-import { isAnyCompacted, isRolledBack } from './watch-position.ts';
+import { isRolledBack } from './watch-position.ts';
 import { reasonOf, recordCreation, recordProgress, setStale } from './watch-responses.ts';
 import { WatchStream } from './watch-stream.ts';
 
@@ -27,7 +25,6 @@ type State =
   | 'idle' // There is no stream, and no attempt to open one.
   | 'opening' // An attempt is running. It cannot be canceled.
   | 'open'
-  | 'leaving' // The stream still delivers events, but its member is unhealthy. See `#leave`.
   | 'backoff' // The timer for the next attempt is running.
   | 'closed';
 
@@ -37,7 +34,6 @@ type Event =
   | 'openFailed'
   | 'retryLater' // The error that ended a stream or an attempt is transient.
   | 'retry' // The backoff has passed.
-  | 'leave' // The client has abandoned the member.
   | 'drop' // The stream has failed or must be replaced, or the last watch has ended.
   | 'close';
 
@@ -45,8 +41,7 @@ type Event =
 const TRANSITIONS: Readonly<Record<State, Partial<Record<Event, State>>>> = {
   idle: { open: 'opening', retryLater: 'backoff', close: 'closed' },
   opening: { opened: 'open', openFailed: 'idle', close: 'closed' },
-  open: { leave: 'leaving', drop: 'idle', close: 'closed' },
-  leaving: { drop: 'idle', close: 'closed' },
+  open: { drop: 'idle', close: 'closed' },
   backoff: { retry: 'idle', drop: 'idle', close: 'closed' },
   closed: {},
 };
@@ -64,8 +59,9 @@ export class WatchHub {
   readonly #caller: Caller;
   readonly #options: HubOptions;
   #state: State = 'idle';
-  /** Defined in the states `open` and `leaving`. */
+  /** Defined in the state `open`. */
   #stream: WatchStream | undefined;
+  #former: FormerStream | undefined;
   /** Defined in the state `backoff`. */
   #retryTimer: NodeJS.Timeout | undefined;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
@@ -79,8 +75,6 @@ export class WatchHub {
    * gets the response.
    */
   #progressRequester: 'application' | 'hub' | undefined;
-  /** The progress requests of `#leave` since the last response. */
-  #silentPolls = 0;
   #lastFollowMs = Number.NEGATIVE_INFINITY;
   #isHoldingProcess = false;
 
@@ -111,9 +105,9 @@ export class WatchHub {
 
   cancel(watch: Watch): void {
     if (!this.#watches.has(watch)) return;
+    if (watch.watchId !== undefined) this.#stream?.sendCancel(watch.watchId);
     this.#remove(watch);
     watch.done = true;
-    if (watch.watchId !== undefined) this.#stream?.sendCancel(watch.watchId);
     if (this.isEmpty) this.#drop();
   }
 
@@ -130,7 +124,7 @@ export class WatchHub {
    */
   follow(): void {
     const nowMs = performance.now();
-    const call = this.#state === 'open' ? this.#stream?.call : undefined;
+    const call = this.#stream?.call;
     if (call === undefined || nowMs - this.#lastFollowMs < FOLLOWING_PAUSE_MS) return;
     if (!this.#caller.isLeftBehind(call)) return;
     this.#lastFollowMs = nowMs;
@@ -167,7 +161,7 @@ export class WatchHub {
 
   #adopt(call: ClientStream): void {
     const stream: WatchStream = new WatchStream(this.#caller, call, {
-      onAbandon: (error) => void this.#leave(stream, error),
+      onAbandon: (error) => this.#leave(stream, error),
       onTick: () => this.#tick(stream),
     });
     this.#stream = stream;
@@ -180,28 +174,29 @@ export class WatchHub {
     this.#repeatProgressRequest();
   }
 
-  /**
-   * Leaves an unhealthy member. If the other members have compacted past a watch, the stream first waits there for a while,
-   * because a member that still responds delivers every event when it recovers. Adding a watch ends that wait.
-   */
-  async #leave(stream: WatchStream, error: GrpcError): Promise<void> {
-    this.#transition('leave');
-    const mayWait = !this.#options.requireLeader && stream.hasOrderedProgress;
-    const untilMs = mayWait ? performance.now() + COMPACTED_WATCH_WAIT_MS : 0;
-    const waiting = new Set(this.#watches);
-    while (performance.now() < untilMs && [...this.#watches].every((watch) => waiting.has(watch))) {
-      if (!(await isAnyCompacted(this.#caller, this.#watches)) || this.#stream !== stream) break;
-      if (++this.#silentPolls > COMPACTED_WATCH_SILENT_POLLS) break;
-      this.#pollProgress(stream);
-      await sleep(systemClock, COMPACTED_WATCH_POLL_MS);
+  /** Leaves an unhealthy member. A watch that requires a leader does not wait for it to recover. */
+  #leave(stream: WatchStream, error: GrpcError): void {
+    if (this.#stream !== stream || this.#options.requireLeader) {
+      this.#onEnd(stream, error);
+      return;
     }
-    this.#onEnd(stream, error);
+    // Keeps `#drop` from closing it.
+    this.#stream = undefined;
+    this.#former?.close();
+    this.#former = new FormerStream(stream, {
+      deliver: (watch, response) => this.#deliver(watch, response),
+      resume: (watch) => this.#stream && this.#resume(this.#stream, watch),
+    });
+    this.#replace(stream, error);
   }
 
   #onEnd(stream: WatchStream, status: CallStatus): void {
-    if (this.#stream !== stream) return;
+    if (this.#stream === stream) this.#replace(stream, status);
+  }
+
+  #replace({ call }: WatchStream, status: CallStatus): void {
     this.#drop();
-    this.#caller.streamEnded(stream.call, status);
+    this.#caller.streamEnded(call, status);
     this.#retryOrEnd(new GrpcError(status.code, status.message, status.metadata));
   }
 
@@ -232,6 +227,7 @@ export class WatchHub {
     if (this.isEmpty && this.#progressRequester === 'application') this.#progressRequester = undefined;
     this.#holdProcess();
     stream?.close();
+    if (this.isEmpty) this.#former?.close();
   }
 
   #holdProcess(): void {
@@ -274,6 +270,7 @@ export class WatchHub {
 
   #resume(stream: WatchStream, watch: Watch): void {
     watch.watchId = undefined;
+    if (this.#former?.serves(watch) === true) return;
     if (watch.position === undefined) this.#creations.add(watch);
     else {
       stream.rollbackChecks.queue.push(watch);
@@ -311,7 +308,6 @@ export class WatchHub {
 
   #onResponse(stream: WatchStream, response: WatchResponse): void {
     this.#backoff.reset();
-    this.#silentPolls = 0;
     if (!response.created) {
       const watch = stream.byId.get(response.watchId);
       if (watch !== undefined) this.#deliver(watch, response);
@@ -340,6 +336,11 @@ export class WatchHub {
 
   #deliver(watch: Watch, response: WatchResponse): void {
     if (watch.done || (response.canceled && this.#reauthenticate(watch, response))) return;
+    if (response.compactRevision > 0 && this.#former?.canTakeBack(watch) === true) {
+      this.#unregister(watch);
+      this.#former.takeBack(watch);
+      return;
+    }
     recordProgress(watch, response);
     if (response.canceled) {
       watch.done = true;
@@ -364,7 +365,6 @@ export class WatchHub {
     if (!this.#caller.discardStaleToken(this.#stream.call, reasonOf(response))) return false;
     staleTokens.set(watch, count + 1);
     this.#remove(watch);
-    watch.watchId = undefined;
     if (this.isEmpty) this.#drop();
     this.#options.onStaleToken(watch, this);
     return true;
@@ -372,6 +372,11 @@ export class WatchHub {
 
   #remove(watch: Watch): void {
     this.#watches.delete(watch);
+    this.#unregister(watch);
+  }
+
+  #unregister(watch: Watch): void {
     if (watch.watchId !== undefined) this.#stream?.byId.delete(watch.watchId);
+    watch.watchId = undefined;
   }
 }

@@ -57,26 +57,6 @@ export async function isRolledBack(
   );
 }
 
-/** Whether the member in use has certainly compacted past one of the watches. */
-export async function isAnyCompacted(
-  caller: Pick<Caller, 'unary'>,
-  watches: Iterable<{ readonly request: { readonly key: Uint8Array }; readonly nextRevision: number }>,
-): Promise<boolean> {
-  const [oldest] = [...watches].sort((a, b) => a.nextRevision - b.nextRevision);
-  if (oldest === undefined) return false;
-  const key = oldest.request.key.length === 0 ? ZERO_KEY : oldest.request.key;
-  const request = RangeRequest.create({
-    key,
-    revision: oldest.nextRevision,
-    countOnly: true,
-    serializable: true,
-  });
-  return caller.unary(services.KV.Range, request).then(
-    () => false,
-    (error: unknown) => hasReason(error, 'compacted'),
-  );
-}
-
 async function contradicts(
   caller: Pick<Caller, 'unary'>,
   position: WatchPosition,

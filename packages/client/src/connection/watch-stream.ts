@@ -21,6 +21,7 @@ export class WatchStream {
   readonly byId = new Map<number, Watch>();
   /** The watches that wait for a rollback check before they resume, and the number of loops that check them. */
   readonly rollbackChecks = { queue: [] as Watch[], running: 0 };
+  onTick: () => void;
   /** Undefined until the member has reported its version. */
   #hasOrderedProgress: boolean | undefined;
   readonly #caller: Caller;
@@ -30,11 +31,12 @@ export class WatchStream {
   constructor(caller: Caller, call: ClientStream, { onAbandon, onTick }: StreamListeners) {
     this.call = call;
     this.#caller = caller;
+    this.onTick = onTick;
     this.#stopListening = caller.onAbandon(call, onAbandon);
     const scheduleTick = (): Timer =>
       systemClock.setTimer(WATCH_PROGRESS_INTERVAL_MS, () => {
         this.#tickTimer = scheduleTick();
-        onTick();
+        this.onTick();
       });
     this.#tickTimer = scheduleTick();
   }

@@ -1,0 +1,97 @@
+/**
+ * The stream on a member that the client has left as unhealthy. The other members may have compacted past a watch, whereas that
+ * member delivers every event when it recovers. So its stream stays open until each watch has advanced on another one, and takes
+ * back those that cannot resume there.
+ */
+import { systemClock, type Timer } from '@quorate/base';
+import { WatchResponse } from '@quorate/proto';
+import { COMPACTED_WATCH_WAIT_MS } from '../common/limits.ts';
+import type { Watch } from './watch.ts';
+import { recordProgress, setStale } from './watch-responses.ts';
+import type { WatchStream } from './watch-stream.ts';
+
+interface Hub {
+  deliver(watch: Watch, response: WatchResponse): void;
+  /** Creates the watch on the hub's present stream. */
+  resume(watch: Watch): void;
+}
+
+interface Place {
+  /** The revision at which the watch has last tried to resume elsewhere. */
+  readonly nextRevision: number;
+  /** The responses that have arrived for it here since then. Undefined once it is back. */
+  missed: WatchResponse[] | undefined;
+}
+
+export class FormerStream {
+  readonly #stream: WatchStream;
+  readonly #hub: Hub;
+  readonly #places = new Map<Watch, Place>();
+  readonly #timer: Timer;
+
+  constructor(stream: WatchStream, hub: Hub) {
+    this.#stream = stream;
+    this.#hub = hub;
+    for (const watch of stream.byId.values()) this.#depart(watch);
+    stream.call.onMessage = (message) => this.#onResponse(WatchResponse.decode(Buffer.from(message)));
+    stream.call.onEnd = () => this.close();
+    stream.onTick = () => this.#tick();
+    this.#timer = systemClock.setTimer(COMPACTED_WATCH_WAIT_MS, () => this.close());
+  }
+
+  /** Whether the watch gets its events from this stream. */
+  serves(watch: Watch): boolean {
+    return this.#places.has(watch) && this.#places.get(watch)?.missed === undefined;
+  }
+
+  /** Whether the watch has left this stream, and can continue on it without a gap or a repeated event. */
+  canTakeBack(watch: Watch): boolean {
+    return this.#places.get(watch)?.nextRevision === watch.nextRevision && !this.serves(watch);
+  }
+
+  takeBack(watch: Watch): void {
+    const place = this.#places.get(watch) as Place;
+    const { missed = [] } = place;
+    place.missed = undefined;
+    setStale(watch, true);
+    for (const response of missed) this.#hub.deliver(watch, response);
+  }
+
+  /** The watches that are back resume elsewhere for good. */
+  close(): void {
+    const returned = [...this.#places.keys()].filter((watch) => this.serves(watch) && !watch.done);
+    this.#places.clear();
+    this.#stream.byId.clear();
+    this.#timer.cancel();
+    this.#stream.close();
+    for (const watch of returned) this.#hub.resume(watch);
+  }
+
+  #depart(watch: Watch): void {
+    this.#places.set(watch, { nextRevision: watch.nextRevision, missed: [] });
+  }
+
+  #onResponse(response: WatchResponse): void {
+    const watch = this.#stream.byId.get(response.watchId);
+    if (response.created) return;
+    if (watch === undefined) {
+      if (response.watchId !== -1 || !this.#stream.hasOrderedProgress) return;
+      for (const one of this.#places.keys()) if (this.serves(one)) recordProgress(one, response);
+    } else if (this.serves(watch)) this.#hub.deliver(watch, response);
+    else this.#places.get(watch)?.missed?.push(response);
+  }
+
+  /** A watch that has advanced elsewhere needs no place here, and one that has advanced here tries the other members again. */
+  #tick(): void {
+    for (const [watch, { nextRevision }] of [...this.#places]) {
+      if (!watch.done && watch.nextRevision === nextRevision) continue;
+      if (watch.done || !this.serves(watch)) this.#places.delete(watch);
+      else {
+        this.#depart(watch);
+        this.#hub.resume(watch);
+      }
+    }
+    if (this.#places.size === 0) this.close();
+    else if (this.#stream.hasOrderedProgress) this.#stream.sendProgressRequest();
+  }
+}
