@@ -11,6 +11,7 @@ import {
   NO_FORMER_PEERS,
   parseMemberContext,
   type Recovery,
+  readRecord,
   recoverMember,
   type Survivor,
   silentLogger,
@@ -28,12 +29,17 @@ export async function checkSurvivor(survivor: Survivor, member: StoppedMember): 
     : expectNoQuorum(survivor.memberId, await membersOf(member), 'Start this member as usual');
 }
 
-/** What the survivor of a pair knows of the writes that the `unseen` members made alone. @throws DiskError */
+/** What the survivor of a pair knows of the writes that it lacks, such as those that the `unseen` members made alone. @throws DiskError */
 export function aloneWritesOf(
   paths: DataPaths,
   { history, lastIndex: index, lastTerm: term }: Pick<Survivor, 'history' | 'lastIndex' | 'lastTerm'>,
   unseen: readonly bigint[],
 ): string | undefined {
+  const { witness } = readRecord(nodeDisk, paths);
+  const floor = witness?.history === history?.id ? (witness?.newest?.floor ?? 0) : 0;
+  const isHolders = unseen.some((id) => id === witness?.peerAlone?.holder.id);
+  if (floor > index && !isHolders)
+    return `The witness's record showed that the pair had committed index ${floor}, but this member's log ends at index ${index}, so a disk went back in time. The acknowledged writes in between are lost, unless a newer disk still has them`;
   return describeAloneWrites(nodeDisk, paths, { historyId: history?.id, last: { index, term }, unseen });
 }
 
