@@ -154,7 +154,7 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
  * other members, but a new member may have the same URL.
  */
 function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
-  const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) => reason.includes(KEEPS_NEWER_WRITES));
+  const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) => reason?.includes(KEEPS_NEWER_WRITES));
   const reported = reportedUrls(facts, 'quorate_history_recovery_survivor').map((url) => ({
     url,
     reason: '',
@@ -165,7 +165,7 @@ function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
       check: 'recovery-survivor',
       severity: 'critical',
       members: [url],
-      problem: `The former member at ${url} ${reason.includes('has applied') ? 'has' : 'may have'} applied writes that this cluster's recovery lacks, and may hold their only copy.`,
+      problem: `The former member at ${url} ${reason?.includes('has applied') ? 'has' : 'may have'} applied writes that this cluster's recovery lacks, and may hold their only copy.`,
       advice: 'Do not wipe it. Its log has the commands with which you keep those writes, or give them up.',
       command: checkAgain(facts),
     };
@@ -175,13 +175,16 @@ function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
 /** Any other process that waits outside the member list, such as a member that was removed while it ran. */
 function* checkWaitingEndpoints(facts: ClusterFacts): Generator<Finding> {
   for (const { url, reason } of facts.waitingEndpoints ?? []) {
-    if (reason.includes(KEEPS_NEWER_WRITES)) continue;
+    if (reason?.includes(KEEPS_NEWER_WRITES)) continue;
     yield {
       check: 'endpoint-waiting',
       severity: 'warning',
       members: [url],
-      problem: `The process at ${url} is running, but is not a member: ${reason.replace(/\.$/, '')}.`,
-      advice: 'If it should be a member, do what that reason says. Its log has the details.',
+      problem: `The process at ${url} is running, but is not a member: ${reason?.replace(/\.$/, '') ?? 'its client port is closed, and its peer port responds without saying why'}.`,
+      advice:
+        reason === undefined
+          ? 'Read its log before you wipe it, because a former member may wait with the only copy of newer writes.'
+          : 'If it should be a member, do what that reason says. Its log has the details.',
       command: checkAgain(facts),
     };
   }

@@ -12,12 +12,13 @@ import { checkPostponed } from './postponed.ts';
 import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
 import { checkSpace } from './space.ts';
-import { checkWitness, keepHolderAdvice } from './witness.ts';
+import { checkRetirement, checkWitness, keepHolderAdvice } from './witness.ts';
 
 /** Within a severity, these checks come first and in this order: lost data, then outages, then their precursors. */
 const WORST_FIRST = [
   'members-differ',
   'member-files',
+  'pair-retired',
   'mtu',
   'quorum',
   'alarm',
@@ -106,10 +107,15 @@ export function diagnose(facts: ClusterFacts): Finding[] {
   if (mixed.length > 0) return mixed;
   const witness = leaderOf(facts) ?? responding(facts)[0];
   const links = [...checkLargePackets(facts)];
-  const findings = [
+  const retired = [...checkRetirement(facts)];
+  const availability = [
     ...links,
     ...withoutMtuSymptoms(facts, [...checkAvailability(facts), ...checkPeerLinks(facts)], links),
     ...checkWitness(facts),
+  ];
+  const findings = [
+    // Advice on how to bring a replaced pair back into service would lead to two clusters.
+    ...(retired.length > 0 ? retired : availability),
     ...[...checkData(facts)].map((finding) => withHolderWarning(facts, finding)),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
     ...checkPrefixQuotas(facts),

@@ -80,8 +80,8 @@ export interface ClusterFacts {
   readonly nowMs: number;
   /** A scan of the store. It is made only if the store is filling up, and needs the root role. */
   readonly space?: Space | undefined;
-  /** The endpoints of processes that do not serve as members yet and are not in the member list, with the reasons they give. */
-  readonly waitingEndpoints?: readonly { readonly url: string; readonly reason: string }[];
+  /** The endpoints of processes that do not serve as members yet and are not in the member list, with the reasons they give, unless peer TLS hides those. */
+  readonly waitingEndpoints?: readonly { readonly url: string; readonly reason: string | undefined }[];
   /** How the observer reached the cluster. The findings' commands reach it in the same way. */
   readonly connection: Connection;
 }

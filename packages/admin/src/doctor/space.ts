@@ -3,7 +3,7 @@
 import { formatCount, formatSize } from '../format.ts';
 import { alarmed } from './alarms.ts';
 import { atCluster, checkAgain, statusTable, topAt } from './commands.ts';
-import { isCutOff, replicating, withFullDisk } from './condition.ts';
+import { isCutOff, replicating, votersOf, withFullDisk } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -144,9 +144,11 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
 
 /**
  * A compaction command to free disk space. It can be run only once, so it is omitted if a finding about the quota will suggest
- * one.
+ * one. It is also omitted while the other members take writes: those use up a full member's reserve, after which it appends no
+ * entries, and so never gets the compaction.
  */
 function compactionForDisk(facts: ClusterFacts): string | undefined {
+  if (votersOf(facts).hasQuorum) return undefined;
   const [witness] = replicating(facts);
   if (witness === undefined || withFullDisk(facts).every(isOnTrial) || responding(facts).some(isNearQuota))
     return undefined;

@@ -85,10 +85,13 @@ test('members that serve reads without their files are no quorum, and are never 
     /1 of 3 voting.*recover on the data directory of c\./,
   );
   const ahead = lost('b', { etcd_server_proposals_committed_total: 5001 });
-  for (const third of [member('c', QUORATE), lost('c')]) {
+  for (const [third, names] of [
+    [member('c', QUORATE), 'a, b'],
+    [lost('c'), 'a, b, c'],
+  ] as const) {
     assert.match(
       outageOf(lost('a'), ahead, third),
-      /save a snapshot of b with --consistency s before you stop it/,
+      RegExp(`save a snapshot of each of ${names} with --consistency s before you stop it.*highest revision`),
     );
     assert.doesNotMatch(outageOf(lost('a'), ahead, third), /etcdutl recover/);
   }
@@ -142,4 +145,11 @@ test('doctor repeats why a process waits at an endpoint that is not a member', (
   assert.deepEqual([finding?.check, finding?.members], ['endpoint-waiting', ['http://b']]);
   assert.match(finding!.problem, /restart it to join again/);
   assert.ok(isProblem(finding!), 'a client that uses this endpoint gets nothing');
+});
+
+test('doctor names such a process also if peer TLS hides its reason', () => {
+  const waitingEndpoints = [{ url: 'http://b', reason: undefined }];
+  const [finding] = diagnose({ members: [member('a')], nowMs: 0, connection, waitingEndpoints });
+  assert.deepEqual([finding?.check, finding?.members], ['endpoint-waiting', ['http://b']]);
+  assert.match(finding?.advice ?? '', /Read its log before you wipe it/);
 });

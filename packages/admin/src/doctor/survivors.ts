@@ -38,14 +38,17 @@ const withFiles = (facts: ClusterFacts): RespondingMember[] =>
   responding(facts).filter((member) => conditionOf(facts, member) !== 'files-lost');
 
 /**
- * Advice to save a snapshot, if a member whose files are lost has committed more than any that has its files. Stopping it would
- * lose those writes.
+ * Advice to save snapshots, if a member whose files are lost has committed more than any that has its files. It names every member
+ * without files, because the newest acknowledged write may be in the log of one whose commit index is not the highest.
  */
 export function snapshotStep(facts: ClusterFacts): string | undefined {
-  const [best] = responding(facts).sort((a, b) => commitIndexOf(b) - commitIndexOf(a));
-  if (best === undefined || withFiles(facts).some((one) => commitIndexOf(one) === commitIndexOf(best)))
-    return undefined;
-  return `Only if their files are gone for good, save a snapshot of ${best.name} with --consistency s before you stop it, because it may hold the only copy of the newest writes, and restore the cluster from that.`;
+  const highest = Math.max(...responding(facts).map(commitIndexOf));
+  const intact = withFiles(facts);
+  const lost = namesOf(responding(facts).filter((one) => !intact.includes(one)));
+  if (lost.length === 0 || intact.some((one) => commitIndexOf(one) === highest)) return undefined;
+  const [whose, which] =
+    lost.length > 1 ? [`each of ${lost.join(', ')}`, 'the one with the highest revision'] : [lost, 'that'];
+  return `Only if their files are gone for good, save a snapshot of ${whose} with --consistency s before you stop it, because it may hold the only copy of the newest writes, and restore the cluster from ${which}.`;
 }
 
 /** For a cluster of Quorate members. A learner can be recovered too. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toleranceOf } from './condition.ts';
+import { diagnose } from './diagnose.ts';
 import type { MemberFacts } from './facts.ts';
 import { connection, lacks, member, QUORATE, report, TIMED_OUT } from './testing/members.ts';
 
@@ -150,4 +151,39 @@ test('with other than two voters, the witness is not used, which is no problem',
     assert.deepEqual(checks, []);
   }
   assert.doesNotMatch(examine(member('a'), member('b')).summary, /witness|pair/);
+});
+
+test('a retired pair is the one finding, and critical whether or not its members still serve together', () => {
+  const retired = (name: string, values = {}) =>
+    inState(name, 'unprotected', { ...problem('retired'), ...values }, { witnessReason: 'delete it' });
+  const apart = [
+    retired('a', { ...NO_LEADER, ...lacks('b') }),
+    retired('b', { ...NO_LEADER, ...lacks('a') }),
+  ] as const;
+  for (const [members, effect] of [
+    [[retired('a'), retired('b')], /still serve together/],
+    [apart, /Neither old member serves alone/],
+    [[apart[0], down('b')], /Neither old member serves alone/],
+  ] as const) {
+    const { summary, checks, text } = examine(...members);
+    assert.deepEqual(checks, ['critical pair-retired']);
+    assert.match(text, effect);
+    assert.match(text, /a reports: delete it\./);
+    assert.doesNotMatch(`${summary} ${text}`, /^good|network|firewall/);
+  }
+});
+
+test('one full disk is no reason to discard the history while the holder takes writes', () => {
+  const store = { etcd_debugging_mvcc_current_revision: 2000, etcd_debugging_mvcc_compact_revision: 0 };
+  const full = { ...store, 'quorate_member_sick{reason="disk-full"}': 1 };
+  const total = { name: 'total', keys: 1, revisions: 2, liveBytes: 1e7, historyBytes: 9e7 };
+  const space = { revision: 1, total, prefixes: [], quotas: [] };
+  const commandOf = (...members: MemberFacts[]): string | undefined =>
+    diagnose({ members, nowMs: 0, connection, space }).find(({ check }) => check === 'disk-space')?.command;
+  const left = inState('b', 'peer-is-holder', { ...full, ...HELD_BY_A });
+  assert.match(commandOf(inState('a', 'holder', { ...store, ...ALONE }), left) ?? '', /doctor$/);
+  assert.match(
+    commandOf(inState('a', 'unprotected', full), inState('b', 'unprotected', full)) ?? '',
+    /compact/,
+  );
 });

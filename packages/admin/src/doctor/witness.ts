@@ -1,6 +1,6 @@
 // Findings and advice for two voters with a witness.
 import { checkAgain } from './commands.ts';
-import { toleranceOf, votersOf } from './condition.ts';
+import { hasLeader, toleranceOf, votersOf } from './condition.ts';
 import { type ClusterFacts, type Finding, type MemberFacts, namesOf, responding } from './facts.ts';
 import { pairOf, witnessProblemOf } from './pair.ts';
 
@@ -64,6 +64,24 @@ function describeProblem(
         advice: `${effect} Its log and etcdctl doctor have the details.`,
       }
     : { problem: `${name} reports: ${witnessReason.replace(/\.$/, '')}.`, advice: effect };
+}
+
+/** One finding for both members. It is critical also while they serve, because their writes then do not reach the new cluster. */
+export function* checkRetirement(facts: ClusterFacts): Generator<Finding> {
+  const retired = facts.members.filter((one) => witnessProblemOf(one) === 'retired');
+  if (retired.length === 0) return;
+  const effect = hasLeader(facts)
+    ? 'The old members still serve together, so clients see different data here and in the new cluster.'
+    : 'Neither old member serves alone.';
+  const reason = retired.find(({ witnessReason }) => witnessReason !== undefined);
+  yield {
+    check: 'pair-retired',
+    severity: 'critical',
+    members: namesOf(retired),
+    problem: `A recovery or a restore has replaced this pair. ${effect}`,
+    advice: `Keep the clients to one cluster, and keep the data of both. ${reason ? `${reason.name} reports: ${reason.witnessReason}.` : "The members' logs say how to go on with either."}`,
+    command: checkAgain(facts),
+  };
 }
 
 export function* checkWitness(facts: ClusterFacts): Generator<Finding> {

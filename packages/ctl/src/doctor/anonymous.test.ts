@@ -8,6 +8,7 @@ import { type TestContext, test } from 'node:test';
 import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
 import { selfSignedFiles } from '@quorate/tls/issuing';
 import { responds, unverifiedTls } from './anonymous.ts';
+import { findWaiting } from './probes.ts';
 import { scrape } from './scrape.ts';
 
 const close = (socket: Socket): void => void socket.destroy();
@@ -48,4 +49,17 @@ test('a TLS proxy without a backend is not taken for a member that rejects the c
     timeoutMs: 30_000,
   });
   assert.equal(clientPort, 'closes', error);
+});
+
+test("a process waits at a closed endpoint if its conventional peer port requires a certificate, and is no member's", {
+  skip: process.platform !== 'linux' && 'needs all of 127.0.0.0/8',
+}, async (t) => {
+  const server = createTlsServer({ ...(await keyPair(t)), requestCert: true });
+  // The conventional ports are not free for the taking on 127.0.0.1.
+  const host = `127.152.${process.pid % 256}.${1 + ((process.pid >> 8) % 254)}`;
+  await once(server.listen(42_380, host), 'listening');
+  t.after(() => server.close());
+  const [url, settings] = [`http://${host}:42379`, { tls: undefined, timeoutMs: 30_000 }];
+  assert.deepEqual(await findWaiting([{ url }], [], settings), [{ url, reason: undefined }]);
+  assert.deepEqual(await findWaiting([{ url }], [`https://${host}:42380`], settings), []);
 });

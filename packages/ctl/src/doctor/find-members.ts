@@ -44,7 +44,7 @@ async function listMembers(
   }
 }
 
-function isSameAddress(a: string, b: string): boolean {
+export function isSameAddress(a: string, b: string): boolean {
   const addressOf = (url: string): string => url.replace(/^\w+:\/\/([^/]*@)?|\/$/g, '');
   return addressOf(a) === addressOf(b);
 }

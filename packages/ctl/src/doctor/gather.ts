@@ -206,7 +206,11 @@ async function examineCluster(
       (text) => unchecked.add(text),
       (one) => unlisted.push(one),
     );
-    const waiting = findWaiting(unlisted, settings);
+    const waiting = findWaiting(
+      unlisted,
+      found.flatMap(({ peerURLs }) => peerURLs),
+      settings,
+    );
     const observed = await Promise.all(found.map(observe));
     // Leave two kinds of member out of the hash comparison. A stalled member would not respond with a hash, and its revision may
     // be compacted on the others. A trial learner (Quorate on trial in a Go etcd cluster) reports its own comparisons.

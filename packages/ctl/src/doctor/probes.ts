@@ -1,11 +1,12 @@
 /** Requests that find out whether a member works. They only read, and never reject. */
 
-import type { MemberFacts, Metrics } from '@quorate/admin';
+import type { ClusterFacts, MemberFacts, Metrics } from '@quorate/admin';
 import { describeError, type EtcdClient, GrpcCode, hasCode, parseEndpoint } from '@quorate/client';
 import { packetPadding } from '@quorate/wire';
 import { printableEndpoints } from '../cli/advice.ts';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { responds } from './anonymous.ts';
+import { isSameAddress } from './find-members.ts';
 import { addressOf, readLifecycle, type Scrape } from './scrape.ts';
 
 type Read = MemberFacts['read'];
@@ -101,6 +102,9 @@ export async function probePeerPort(
     : { peerPort: 'responds', ...(lifecycle && { waiting: lifecycle }) };
 }
 
+const portStemOf = (clientUrl: string): string | undefined =>
+  /^(?:https?:\/\/)?([^/@]+:\d?)2379\/?$/.exec(clientUrl)?.[1];
+
 /**
  * Without a member list, the other ports of an endpoint are unknown. If the client port ends in 2379, this tries the conventional
  * 2380 for peers and 2381 for metrics. Only a response with a lifecycle line counts, because any program may listen there.
@@ -109,7 +113,7 @@ export async function probeUsualPorts(
   clientUrl: string,
   settings: GetSettings,
 ): Promise<Pick<MemberFacts, 'waiting'>> {
-  const stem = /^(?:https?:\/\/)?([^/@]+:\d?)2379\/?$/.exec(clientUrl)?.[1];
+  const stem = portStemOf(clientUrl);
   if (stem === undefined) return {};
   const urls = [`http://${stem}2380`, `http://${stem}2381`, ...(settings.tls ? [`https://${stem}2380`] : [])];
   const found = await Promise.all(urls.map((url) => readLifecycle(url, settings).catch(() => undefined)));
@@ -117,15 +121,27 @@ export async function probeUsualPorts(
   return waiting === undefined ? {} : { waiting };
 }
 
-/** Of the given endpoints, which are not serving, returns those whose process reports why it is waiting. Never rejects. */
+/**
+ * Of the given endpoints, which are not serving, returns those at which a process waits. With peer TLS, all that shows it is a
+ * handshake on the conventional peer port, unless that port belongs to a member. Never rejects.
+ */
 export async function findWaiting(
-  endpoints: readonly Pick<Scrape, 'url' | 'waiting'>[],
+  endpoints: readonly Pick<Scrape, 'url' | 'waiting' | 'clientPort'>[],
+  memberPeerUrls: readonly string[],
   settings: GetSettings,
-): Promise<{ readonly url: string; readonly reason: string }[]> {
+): Promise<NonNullable<ClusterFacts['waitingEndpoints']>> {
+  const hasUnlistedPeerPort = async (url: string): Promise<boolean> => {
+    const stem = portStemOf(url);
+    const peerUrl = `https://${stem}2380`;
+    if (stem === undefined || memberPeerUrls.some((one) => isSameAddress(one, peerUrl))) return false;
+    return responds(peerUrl, settings.timeoutMs);
+  };
   const found = await Promise.all(
-    endpoints.map(async ({ url, waiting }) => {
+    endpoints.map(async ({ url, waiting, clientPort }) => {
       const reason = (waiting ?? (await probeUsualPorts(url, settings)).waiting)?.reason;
-      return reason === undefined ? [] : [{ url: printableEndpoints([url]), reason }];
+      const isWaiting =
+        reason !== undefined || (clientPort === undefined && (await hasUnlistedPeerPort(url)));
+      return isWaiting ? [{ url: printableEndpoints([url]), reason }] : [];
     }),
   );
   return found.flat();

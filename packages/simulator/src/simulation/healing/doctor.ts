@@ -49,7 +49,7 @@ export function runDoctor(machines: readonly Machine[], readsPeerPorts: boolean)
   for (const machine of machines) {
     const { url, node } = machine;
     const endpoint = { id: '', name: url, url, isLearner: false };
-    const { waiting } = probe(machine);
+    const { waiting, peerPort } = probe(machine);
     if (source === undefined) members.push({ ...endpoint, ...probe(machine) });
     else if (serving.includes(machine)) {
       if (listed.some(({ id }) => id === node.memberId)) continue;
@@ -59,8 +59,8 @@ export function runDoctor(machines: readonly Machine[], readsPeerPorts: boolean)
         isForeign: true,
         metrics: metricsOf(machine, []),
       });
-    } else if (waiting !== undefined && !members.some((one) => one.url === url))
-      waitingEndpoints.push({ url, reason: waiting.reason });
+    } else if (peerPort !== undefined && !members.some((one) => one.url === url))
+      waitingEndpoints.push({ url, reason: waiting?.reason });
   }
   const connection = { program: 'etcdctl', flags: { endpoints: '' } };
   return diagnose({ members, waitingEndpoints, nowMs: 0, connection })

@@ -44,3 +44,8 @@ test('nor do they once the link between them breaks', async () => {
   const [, cut] = trace.split('the faults have stopped')[0]!.split(/operator +cut 0/);
   assert.doesNotMatch(cut!, /took the record/);
 });
+
+test('doctor names a former member that waits behind peer TLS', async () => {
+  const runbook = 'cluster 0,1 tls+witness; absent 0 briefly; recover 0; wipe 0,1; return 1';
+  assert.equal((await simulate(1030, { settings: { runbook } })).violation, undefined);
+});
