@@ -91,5 +91,7 @@ export interface WitnessReport {
   readonly isCopy: boolean;
   /** Whether this member cannot store writes although it responds, so that its peer should go on alone. */
   readonly isSick: boolean;
+  /** Whether its current sync has taken an election timeout longer than usual. A peer with a fast disk then goes on alone. */
+  readonly isStalled: boolean;
   readonly problem: WitnessProblem | undefined;
 }

@@ -71,6 +71,7 @@ export interface MemberParts {
 /** What the other components need of the witness; see `witness/witness.ts`. */
 export interface WitnessHooks {
   readonly report: WitnessReport;
+  readonly isPeerHolder: boolean;
   mayServeAlone(id: bigint): boolean;
   mayElect(last: LogPosition): boolean;
   wouldLoseQuorum(change: ConfChange): boolean;

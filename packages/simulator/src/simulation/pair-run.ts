@@ -30,14 +30,8 @@ export class PairRun {
       violated: (message) => world.report('witness', message),
       separate: (durationMs) => {
         const [one, other] = world.nodes;
-        if (one === undefined || other === undefined) return;
-        for (const [from, to] of [
-          [one.index, other.index],
-          [other.index, one.index],
-        ] as const) {
-          world.network.cut(from, to);
-          world.scheduler.after(durationMs, () => world.network.mend(from, to));
-        }
+        if (one !== undefined && other !== undefined)
+          world.scheduler.after(durationMs, world.network.cutBetween(one.index, other.index));
       },
       written: (node, record) => {
         const process = world.raft.of(node);

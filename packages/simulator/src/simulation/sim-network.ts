@@ -71,6 +71,16 @@ export class SimNetwork {
     this.#down[from * this.#size + to]!++;
   }
 
+  /** Cuts both directions. @returns the function that mends them */
+  cutBetween(one: number, other: number): () => void {
+    this.cut(one, other);
+    this.cut(other, one);
+    return () => {
+      this.mend(one, other);
+      this.mend(other, one);
+    };
+  }
+
   mend(from: number, to: number): void {
     const link = from * this.#size + to;
     if (this.#down[link] === 0) return;

@@ -19,6 +19,8 @@ const TIMELY_MS = 2000;
 const REACTION_MS = 150;
 /** Long enough for a member to take the record, and to read it again. */
 const SEPARATION_MS = 8000;
+/** Long enough for the members to meet again, and to read the retired record together. */
+const RETIREMENT_MS = 12_000;
 /** No log of a run is this long. */
 const LOST_FLOOR = 2 ** 50;
 
@@ -190,7 +192,7 @@ export class SimWitness {
       }
       scheduler.after(draw.exponential(3000), () => {
         for (const node of affected) this.cutOff.delete(node);
-        this.#deleteDamaged();
+        this.#deleteIf((record) => record === undefined);
       });
       this.startIncidents(nodes);
     });
@@ -230,12 +232,15 @@ export class SimWitness {
       fields.counter++;
     });
     this.objects().set(name, retired);
+    this.#world.scheduler.after(RETIREMENT_MS, () => {
+      if (this.objects().get(name) === retired) this.objects().delete(name);
+    });
   }
 
   calm(): void {
     this.faults = NO_WITNESS_FAULTS;
     this.cutOff.clear();
-    this.#deleteDamaged();
+    this.#deleteIf((record) => record?.isRetired !== false);
   }
 
   /** The store of one member instance. A call that is under way when the instance ends may still be applied. */
@@ -364,8 +369,9 @@ export class SimWitness {
     });
   }
 
-  #deleteDamaged(): void {
+  /** The members replace neither a damaged record nor a retired one, and ask the operator to delete it. */
+  #deleteIf(isUnusable: (record: PlainRecord | undefined) => boolean): void {
     for (const [name, { bytes }] of this.objects())
-      if (name.endsWith('.record') && readRecord(bytes) === undefined) this.objects().delete(name);
+      if (name.endsWith('.record') && isUnusable(readRecord(bytes))) this.objects().delete(name);
   }
 }

@@ -72,8 +72,15 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
   {
     name: 'witness: a holder goes on after it has read that its record is retired',
     file: WITNESS,
-    find: '!isTakenAway && !isRetired',
+    find: "!isTakenAway && rivalry !== 'retired'",
     replace: '!isTakenAway',
+    ...IN_CALM_PAIR,
+  },
+  {
+    name: 'witness: a pair replaces its retired record',
+    file: 'server/dist/member/witness/pair-view.js',
+    find: 'if (record.retiredBy !== undefined)',
+    replace: 'if (false)',
     ...IN_CALM_PAIR,
   },
   {

@@ -1,6 +1,6 @@
 // A recovery or a restore replaces a pair without the knowledge of a member that is away, and that may serve alone, now or when it
 // returns. So the new cluster marks the old history's record as retired, which stops its holder. Another registration ID makes it
-// current for nobody, like a deleted one, which is safe at any time. If both old members are put back, they register again.
+// current for nobody, like a deleted one, which is safe at any time. Two old members that work together keep the mark, and report it.
 import { type Clock, type Random, Throttle } from '@quorate/base';
 import { type History, historyHash } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';

@@ -158,7 +158,7 @@ export class FitnessWatch implements Fitness {
   }
 
   #watchSync(nowMs: number): void {
-    const { node, settings } = this.#context;
+    const { node, settings, witness } = this.#context;
     const { driver, loop } = this.#log;
     const isSlow = driver.stalledMs(nowMs) > settings.heartbeatIntervalMs;
     const coversSync = (index: number): boolean => index > loop.appliedIndex && index >= node.log.handed;
@@ -173,8 +173,10 @@ export class FitnessWatch implements Fitness {
     const isSudden = driver.usualSyncMs < settings.heartbeatIntervalMs;
     const isFaster = (id: bigint): boolean =>
       outpaces(this.#reportOf(id)?.candidacy?.syncMs ?? 0, driver.stalledMs(nowMs));
+    // A peer that serves alone has already waited for this sync, and commits without it.
+    const outrunTicks = witness()?.isPeerHolder === true ? this.#syncTicks : this.#outrunTicks;
     const isLeftBehind =
-      this.#lasted(this.#outrunTicks, SICK_AFTER.outrun) && (isSudden || this.#othersAreQuorum(isFaster));
+      this.#lasted(outrunTicks, SICK_AFTER.outrun) && (isSudden || this.#othersAreQuorum(isFaster));
     const isStalled = isLeftBehind || this.#lasted(this.#syncTicks, SICK_AFTER.syncStalled);
     if (isStalled) this.#isOutrun = isLeftBehind;
     this.#note('disk-stalled', isStalled);

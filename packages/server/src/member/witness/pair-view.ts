@@ -30,8 +30,6 @@ export class PairView {
   readonly watch: PeerWatch;
   readonly client: RecordClient;
   readonly floor: FloorGuard;
-  /** The other voter; undefined unless this member is one of exactly two. */
-  peer: bigint | undefined;
   readonly #context: MemberContext;
   readonly #parts: WitnessParts;
   /** Whatever suggests that the record has changed, when it differs from before. */
@@ -52,8 +50,8 @@ export class PairView {
     this.floor = new FloorGuard(context, this.client, parts.log.driver);
   }
 
-  /** What `peer` will be after the next tick. */
-  findPeer(): bigint | undefined {
+  /** The other voter; undefined unless this member is one of exactly two. */
+  get peer(): bigint | undefined {
     const self = this.#context.node.id;
     const { voters } = this.#parts.log.snapshots.confState;
     return voters.length === 2 && voters.includes(self) ? voters.find((id) => id !== self) : undefined;
@@ -62,12 +60,12 @@ export class PairView {
   tick(): void {
     const { node, contact } = this.#context;
     const { access, reports } = this.#parts;
-    this.peer = this.findPeer();
-    if (this.peer === undefined) return;
-    if (contact.isGone(this.peer)) this.#exited = reports.responderAt(this.peer);
-    const report = this.peerReport;
-    // Two sick members stay together, so that what they still commit is on both disks.
-    this.watch.tick(this.peer, report?.isSick === true && !this.isSick);
+    const { peer, peerReport: report } = this;
+    if (peer === undefined) return;
+    if (contact.isGone(peer)) this.#exited = reports.responderAt(peer);
+    // Two sick members stay together, so that what they still commit is on both disks. So do two slow ones.
+    const isWorseOff = report?.isSick === true || (report?.isStalled === true && this.watch.isOwnDiskFast);
+    this.watch.tick(peer, isWorseOff && !this.isSick);
     if (report !== undefined && this.registrations.learn(report)) {
       coverageMark('witness: a member learns the registration in its snapshot from its peer');
       void this.facts.save();
@@ -76,7 +74,7 @@ export class PairView {
     if (this.facts.isCopy && report?.isCopy === false && node.leader !== 0n && !this.watch.isAway)
       this.facts.update({ directory: access.directory });
     // A store that both have moved to may be a copy from before the peer served alone, so this member must also have its log.
-    const peerLast = reports.reportOf(this.peer)?.last;
+    const peerLast = reports.reportOf(peer)?.last;
     if (this.isShared && peerLast !== undefined && mayHold(node.log.end, peerLast))
       this.facts.update({ verifiedUrl: access.urlHash });
     else if (this.#isApart) this.facts.update({ verifiedUrl: undefined });
@@ -115,24 +113,32 @@ export class PairView {
     return (floor.index - newest.floor || counter - newest.counter) < 0;
   }
 
-  /** Whether a recovery or a restore has replaced the pair, according to the record or to the process at the peer's URL (rule 9). */
-  get isRetired(): boolean {
+  /**
+   * What the record and the process at the peer's URL show of another cluster, beside which this member must not go on alone. A
+   * recovery or a restore has `retired` the pair (rule 9). `two-histories` each have their own record, even once their link has broken.
+   */
+  get rivalry(): 'retired' | 'two-histories' | undefined {
     const { cluster, history } = this.#context;
     const record = this.client.seen?.record;
-    if (record?.retiredBy !== undefined) return true;
-    // 0.10 retires a record only by giving its registration another ID.
     const own = this.registration;
-    if (own !== undefined && record?.registration.index === own.index && record.registration.id !== own.id)
-      return true;
-    const other = this.peer === undefined ? undefined : this.#parts.reports.responderAt(this.peer);
-    if (other === undefined || !hasTakenOver(other, history.current)) return false;
+    // 0.10 retires a record only by giving its registration another ID.
+    const isRenamed = record?.registration.index === own?.index && record?.registration.id !== own?.id;
+    if (isRenamed || record?.retiredBy !== undefined) return 'retired';
+    const other = this.#parts.reports.responderAt(this.peer ?? 0n);
+    if (other?.history?.id === undefined) return undefined;
+    const claimsCluster = other.clusterId === cluster.clusterId && other !== this.#exited;
+    if (!hasTakenOver(other, history.current))
+      return claimsCluster && compareHistories(history.current, other.history) === 'unrelated'
+        ? 'two-histories'
+        : undefined;
     // A restore from an older backup shares an ancestor with this history. Any other cluster has merely got the peer's address.
     const lineage = lineageOf(history.current);
-    if (other.history?.ancestors.some((id) => lineage.includes(id)) === true) return true;
-    return other.clusterId === cluster.clusterId && other !== this.#exited;
+    return claimsCluster || other.history.ancestors.some((id) => lineage.includes(id))
+      ? 'retired'
+      : undefined;
   }
 
-  /** Whether this member cannot store writes. A stalled disk does not count, because the peer notices that by itself. */
+  /** Whether this member cannot store writes, however long its peer waits. */
   get isSick(): boolean {
     const { files, room } = this.#context;
     return files.shouldHandOver || room.isFull;
@@ -141,9 +147,9 @@ export class PairView {
   /** Undefined unless the peer has responded to the last poll, with this member's history and with the flag. */
   get peerReport(): WitnessReport | undefined {
     const { reports } = this.#parts;
-    const report = this.peer === undefined ? undefined : reports.reportOf(this.peer);
-    if (report === undefined || report.memberId !== this.peer || reports.isForeign(this.peer))
-      return undefined;
+    const { peer = 0n } = this;
+    const report = reports.reportOf(peer);
+    if (report?.memberId !== peer || reports.isForeign(peer)) return undefined;
     const historyId = report.history?.id;
     return historyId !== undefined && historyId === this.#context.history.current?.id
       ? report.witness
@@ -188,22 +194,21 @@ export class PairView {
   }
 
   /** Why the record must be neither taken nor overwritten. */
-  get recordProblem(): 'damaged' | 'foreign' | undefined {
+  get recordProblem(): 'damaged' | 'foreign' | 'retired' | undefined {
     const { history, node } = this.#context;
     const { record, version } = this.client.seen ?? {};
     if (record === undefined) return version === undefined ? undefined : 'damaged';
+    if (record.retiredBy !== undefined) return 'retired';
     const isOurs = record.history === history.current?.id && record.registration.index <= node.log.last;
     return isOurs ? undefined : 'foreign';
   }
 
-  /** Why this member must not take a current record that is free or names it (rules 7 to 9). */
+  /** Why this member must not take a current record that is free or names it (rules 7 and 8), if there is no `rivalry`. */
   obstacleToTaking({ floor, holder }: WitnessRecord): WitnessProblem | undefined {
     const { node } = this.#context;
-    if (this.isRetired) return 'retired';
     if (this.isOutdated) return 'outdated';
     if (this.facts.isCopy) return 'copy';
     if (!this.facts.isUrlVerified) return 'unverified';
-    if (this.#hasTwoHistories) return 'two-histories';
     // A sick member leaves a free record to its peer. Nobody else could take one that names it.
     const isSick = this.#parts.fitness.causes.some((cause) => cause !== 'no-leader');
     if ((isSick || this.watch.isOwnSyncStalled) && holder === undefined) return 'sick';
@@ -212,10 +217,9 @@ export class PairView {
 
   /** The most fundamental reason, apart from the record's holder, why this member could not go on alone. */
   get problem(): WitnessProblem | undefined {
-    const { client, current, recordProblem } = this;
+    const { client, current, recordProblem, rivalry } = this;
     if (this.peer === undefined) return undefined;
-    if (this.isRetired) return 'retired';
-    if (this.#hasTwoHistories) return 'two-histories';
+    if (rivalry !== undefined) return rivalry;
     if (this.#areWritesMissing) return 'writes-missing';
     if (client.ignoresConditions) return 'ignores-conditions';
     if (client.error !== undefined) return 'unreachable';
@@ -228,15 +232,6 @@ export class PairView {
     const obstacle = isPeers ? undefined : this.obstacleToTaking(current);
     if (obstacle !== undefined || client.hasWritten) return obstacle;
     return client.writeError === undefined ? 'unverified' : 'unreachable';
-  }
-
-  /** Each history has its own record, so both members would go on alone. That also holds once the link between them has broken. */
-  get #hasTwoHistories(): boolean {
-    const { cluster, history } = this.#context;
-    const other = this.#parts.reports.responderAt(this.peer ?? 0n);
-    if (other === this.#exited || other?.clusterId !== cluster.clusterId || other.history?.id === undefined)
-      return false;
-    return compareHistories(history.current, other.history) === 'unrelated';
   }
 
   /** Whether neither log reaches the floor (rule 10). */

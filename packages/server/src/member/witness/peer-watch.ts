@@ -2,7 +2,7 @@
 // something, never whether that is safe. They count ticks, so that a pause of this process is not taken for the peer's silence.
 
 import type { MemberStatus } from '@quorate/raft';
-import { WITNESS_AFTER } from '../limits.ts';
+import { LEADER_CHOICE, WITNESS_AFTER } from '../limits.ts';
 import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { electionTicks } from '../timeouts.ts';
@@ -52,6 +52,13 @@ export class PeerWatch {
   get isOwnSyncStalled(): boolean {
     const { clock, settings } = this.#context;
     return this.#exceeds(this.#driver.stalledMs(clock.nowMs()) / settings.heartbeatIntervalMs, 1);
+  }
+
+  /** Whether this member's syncs show that a stall of its peer is not one of both disks. */
+  get isOwnDiskFast(): boolean {
+    const { clock, settings } = this.#context;
+    const syncMs = Math.max(this.#driver.usualSyncMs, this.#driver.stalledMs(clock.nowMs()));
+    return syncMs < LEADER_CHOICE.slowSync * settings.electionTimeoutMs;
   }
 
   /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */

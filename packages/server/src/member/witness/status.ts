@@ -40,13 +40,13 @@ function whyUnregistered({ peer, hasRead, peerReport }: Details): string {
 }
 
 const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> = {
-  retired: ({ peer, holder }) => {
+  retired: ({ peer, holder, recordName }) => {
     const owner = holder === peer ? `member ${hex64(peer)}` : 'this member';
     return (
       `a recovery or a restore has replaced this pair, and ${owner} may have the only copy of newer writes. ` +
       `To keep them, stop both clusters, move the new one's data directories aside with the writes that it has accepted, and run "etcdutl recover ${bumpFlag()}" on the data of ${owner}. ` +
       'To rejoin without them, stop this member, move its data directory aside, and start it with --join and a client URL of the new cluster. ' +
-      'If the new cluster is only a test copy, run both old members together instead'
+      `If the new cluster is only a test copy, stop it or give it a --witness-url of its own, and delete ${recordName} while both old members run`
     );
   },
   'writes-missing': ({ floor }) =>

@@ -60,7 +60,7 @@ export class Witness {
   }
 
   get report(): WitnessReport {
-    const { client, facts, registrations, problem, isSick, peer } = this.#view;
+    const { client, facts, registrations, problem, isSick, peer, watch } = this.#view;
     const { applied: registration, appliedIndex } = registrations;
     const peerProbe = client.sought?.isFound === true ? client.sought.probe : undefined;
     const fields = {
@@ -70,6 +70,7 @@ export class Witness {
       counter: client.seen?.record?.counter ?? 0,
       isCopy: facts.isCopy,
       isSick,
+      isStalled: peer !== undefined && watch.isOwnSyncStalled,
       // A holder must not call the pair protected as soon as it has given the record back.
       problem: problem ?? (peer === undefined || client.hasWritten ? undefined : 'unverified'),
     };
@@ -98,7 +99,7 @@ export class Witness {
   }
 
   mayElect(last: LogPosition): boolean {
-    return this.#view.findPeer() === undefined || this.#view.floor.mayElect(last);
+    return this.#view.peer === undefined || this.#view.floor.mayElect(last);
   }
 
   /** Whether a membership change would end the registration that this member needs for its quorum. */
@@ -180,13 +181,13 @@ export class Witness {
   /** Stops counting alone, which is the first step of giving the record back (rule 6). */
   #reviewHold(): void {
     const { node, logger } = this.#context;
-    const { registration, current, watch, isRetired, isOutdated, peer } = this.#view;
+    const { registration, current, watch, rivalry, isOutdated, peer } = this.#view;
     if (this.#heldId === undefined) return;
     // A holder keeps a record that has gone back to a free version, and writes it again before a peer that missed the later ones takes it.
     const isTakenAway =
       current !== undefined && (isOutdated ? current.holder?.id === peer : current.holder?.id !== node.id);
     const isValid = registration?.id === this.#heldId;
-    if (isValid && !isTakenAway && !isRetired && !this.#followsPeer && !watch.hasCaughtUp) {
+    if (isValid && !isTakenAway && rivalry !== 'retired' && !this.#followsPeer && !watch.hasCaughtUp) {
       // A sick leader goes on sending heartbeats, so no election would begin.
       if (node.leader === peer) this.#campaign();
       return;
@@ -259,13 +260,13 @@ export class Witness {
 
   #use(peer: bigint): Call {
     const { node } = this.#context;
-    const { watch, current: record, isOutdated } = this.#view;
+    const { watch, current: record, isOutdated, rivalry } = this.#view;
     if (record === undefined || record.holder?.id === peer || !this.#mayWrite) return undefined;
     if (this.#heldId !== undefined)
       return this.#due.write ? this.#write(record, this.#asHolder(record)) : undefined;
     if (isOutdated) return undefined;
     if (watch.isAway)
-      return this.#isLeaving || this.#view.obstacleToTaking(record) !== undefined
+      return this.#isLeaving || (rivalry ?? this.#view.obstacleToTaking(record)) !== undefined
         ? undefined
         : this.#take(record);
     const hasAll = watch.acknowledged >= Math.min(this.#aloneThrough, node.log.last);

@@ -105,6 +105,7 @@ function parseWitness(value: unknown): WitnessReport {
     counter: count(fields.counter ?? 0),
     isCopy: fields.isCopy === true,
     isSick: fields.isSick === true,
+    isStalled: fields.isStalled === true,
     // A later release may know more problems.
     problem:
       fields.problem === undefined

@@ -60,15 +60,7 @@ export class Pair {
 
   /** @returns a function that mends the link */
   cutLink(): () => void {
-    const { network } = this.scenario.world;
-    const ways = [
-      [this.first.index, this.second.index],
-      [this.second.index, this.first.index],
-    ] as const;
-    for (const [from, to] of ways) network.cut(from, to);
-    return () => {
-      for (const [from, to] of ways) network.mend(from, to);
-    };
+    return this.scenario.world.network.cutBetween(this.first.index, this.second.index);
   }
 }
 

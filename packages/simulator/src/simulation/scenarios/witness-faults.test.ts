@@ -189,7 +189,7 @@ for (const [writer, mark] of [
   ['this release', { retiredBy: 'new' }],
   ['0.10', { counter: undefined }],
 ] as const) {
-  test(`a holder stops within 6 s after ${writer} has retired its record, and the old pair can register again`, () =>
+  test(`a holder stops within 6 s after ${writer} has retired its record`, () =>
     runPair({}, async (pair) => {
       const { first, second, scenario } = pair;
       pair.kill(second);
@@ -199,11 +199,36 @@ for (const [writer, mark] of [
       await pair.expectWaiting(first, { problem: 'retired' });
       assert.match(pair.statusOf(first)!.text, /this member may have the only copy/);
       pair.start(second);
+      if ('retiredBy' in mark) pair.witness.objects().delete(pair.witness.recordName!);
       await pair.untilProtected();
     }));
 }
 
-test('a retired pair registers again although the disk of its follower is full', () =>
+test('two members that serve together report their retirement until a person deletes the record', () =>
+  runPair({}, async (pair) => {
+    const { first, second, scenario, witness } = pair;
+    editRecord(pair, ({ registration }) => ({
+      registration: { ...registration, id: 'new' },
+      retiredBy: 'new',
+    }));
+    for (const restarts of [false, true]) {
+      for (const node of restarts ? [first, second] : []) {
+        pair.kill(node);
+        pair.start(node);
+      }
+      await scenario.sleep(60_000);
+      await pair.expectWrite(first);
+      for (const node of [first, second]) {
+        const { state, problem, text = '' } = pair.statusOf(node) ?? {};
+        assert.deepEqual([state, problem], ['unprotected', 'retired']);
+        assert.match(text, RegExp(`test copy.*delete ${witness.recordName}`));
+      }
+    }
+    witness.objects().delete(witness.recordName!);
+    await pair.untilProtected();
+  }));
+
+test('a retired pair registers again once its record is deleted, although the disk of its follower is full', () =>
   runPair({}, async (pair) => {
     const { first, second, scenario, witness } = pair;
     const free = fillDisk(second);
@@ -212,6 +237,8 @@ test('a retired pair registers again although the disk of its follower is full',
       registration: { ...registration, id: 'new' },
       retiredBy: 'new',
     }));
+    await scenario.until('the end', 6000, () => pair.statusOf(first)?.isAlone === false);
+    witness.objects().delete(witness.recordName!);
     await scenario.until('a new record', 15_000, () => witness.record?.isRetired === false);
     await pair.expectWrite(first);
     free();

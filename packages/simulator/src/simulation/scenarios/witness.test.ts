@@ -72,11 +72,29 @@ test('the follower goes on if the leader reaches neither it nor the witness', ()
   }));
 
 for (const victim of ['first', 'second'] as const) {
-  test(`the pair goes on if the disk of the ${victim} member hangs`, () =>
+  test(`a hung disk of the ${victim} member is left out and sick as soon as among three members`, () =>
     runPair({}, async (pair) => {
       const [hung, other] = victim === 'first' ? [pair.first, pair.second] : [pair.second, pair.first];
       hung.hungUntilMs = pair.scenario.nowMs + 30_000;
-      await pair.expectWrite(other, 4000);
+      await pair.expectWrite(other, 1400);
+      await pair.scenario.sleep(200);
+      const { cause, othersServe } = hung.member?.fitness.sickness ?? {};
+      assert.deepEqual([cause, othersServe], ['disk-stalled', 'likely']);
+    }));
+}
+
+for (const syncMs of [1300, 1800]) {
+  test(`neither member goes on alone if both disks suddenly take ${syncMs} ms to sync`, () =>
+    runPair({}, async ({ first, second, scenario, witness }) => {
+      const { term } = scenario;
+      first.scriptedSyncMs = () => syncMs;
+      second.scriptedSyncMs = () => syncMs + 100;
+      for (let left = 200; left > 0; left--) {
+        void scenario.request(first, 'write');
+        await scenario.sleep(100);
+        assert.equal(witness.record?.holder, undefined);
+      }
+      assert.equal(scenario.term, term);
     }));
 }
 

@@ -82,6 +82,7 @@ export class WitnessChecker {
     const report = (message: string): void => view.reportOfWal('witness', message);
     const { committed } = this.#tree;
     if (before === 'damaged') report('overwrites a damaged record');
+    else if (before?.isRetired === true) report('overwrites a retired record');
     else if (before?.id !== record.id) {
       const registered = [...this.#registrations.values()].find(({ id }) => id === record.id);
       if (registered === undefined || !this.#tree.contains(committed, registered))
