@@ -291,7 +291,7 @@ incidents() {
 pair_incidents() {
   npm ci --prefix test/peers/node --no-audit --no-fund
   use_archive_runtime
-  npm run --silent conformance -- pair-incidents
+  PATH=$tools/conda/bin:$PATH npm run --silent conformance -- pair-incidents
 }
 
 # Slow disks, CPUs, links and DNS, beside Go etcd.

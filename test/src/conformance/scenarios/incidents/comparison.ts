@@ -31,8 +31,6 @@ import {
 
 /** Elections and TCP's retransmissions end an incident at a random time, so the requests of this long may fare differently. */
 const JITTER_MS = 2400;
-/** Three members commit without a stalled disk at once, whereas a pair first waits this long for it. */
-const PAIR_STALL_MS = 2000;
 const NAMES: Record<Side, string> = { quorate: 'Quorate', 'go-etcd': 'Go etcd', pair: 'A pair' };
 const REPORTS = join(projectRoot, '.cache/incidents');
 
@@ -64,22 +62,18 @@ export function regressions(
 ): string[] {
   const { fault, seconds } = incident;
   const {
-    library,
+    endpoints = 'one',
     copies = 1,
     maxFailed = Number.POSITIVE_INFINITY,
   } = ROWS.find((row) => row.name === name) ?? {};
-  // Quorate's client leaves a sick member by itself. On three members too, chance decides whether the next compaction comes first.
-  const isChance = (reason: string): boolean =>
-    subject === 'pair' && library === 'quorate' && reason === 'compacted';
   const found = ours.lost
-    .filter(({ reason }) => !isChance(reason))
     .filter(({ what }) => !theirs.lost.some((other) => other.what === what))
     .map(({ what, reason }) => `lost its ${what}: ${reason}`);
-  const excusedMs = JITTER_MS + (subject === 'pair' && fault === 'stalled disk' ? PAIR_STALL_MS : 0);
   // The jitter alone would excuse every request of a short incident.
-  const margin = Math.min(excusedMs / requestGapMs(incident), requestsOf(incident) / 2);
-  // A frozen member sends nobody away, and has two of three copies of a client in a pair, where it has one among three members.
-  const share = subject === 'pair' && fault === 'frozen process' && copies > 1 ? 2 : 1;
+  const margin = Math.min(JITTER_MS / requestGapMs(incident), requestsOf(incident) / 2);
+  // A frozen member sends nobody away. It gets half of the requests in place of a third, and behind a balancer two of three clients.
+  const shares = { all: 3 / 2, balancer: 2, one: 1 };
+  const share = subject === 'pair' && fault === 'frozen process' && copies > 1 ? shares[endpoints] : 1;
   const isWorse = ours.failed.length > share * theirs.failed.length + copies * margin;
   const missesTarget =
     seconds >= 20 && fault !== 'partition of all' && ours.failed.length >= maxFailed * ours.requests;
@@ -180,11 +174,18 @@ export const incidentsOfPair: readonly Scenario[] = [false, true].map((hitsLeade
     `incidents of a pair's ${hitsLeader ? 'leader' : 'follower'}`,
     {
       incidents: pairIncidents({ hitsLeader }),
-      libraries: [...LIGHT, 'quorate'],
+      libraries: [...LIGHT, 'quorate', 'jetcd', ...(hitsLeader ? [] : (['kubernetes'] as const))],
       sides: ['pair', 'quorate'],
       hasAuth: hitsLeader,
-      hasPatroni: false,
+      hasPatroni: !hitsLeader,
     },
-    ['mkfs.ext4', 'fallocate'],
+    [
+      'mkfs.ext4',
+      'fallocate',
+      'fsfreeze',
+      'java',
+      JETCD,
+      ...(hitsLeader ? [] : [...KUBERNETES_PROGRAMS, ...patroni.programs]),
+    ],
   ),
 );

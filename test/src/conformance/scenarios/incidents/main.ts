@@ -65,7 +65,9 @@ async function setupOf(port: number): Promise<Setup> {
     Object.assign(process.env, s3.environment);
     flags.push(`--witness-url=${s3.url('pair')}`);
   }
-  const ownVolumes = plan.incidents.some(({ fault }) => fault === 'full disk');
+  const ownVolumes = plan.incidents.some(
+    ({ fault }) => fault === 'full disk' || fault === 'frozen file system',
+  );
   return { ownPeerHosts: true, hangsSyncs: true, ownVolumes, flags };
 }
 

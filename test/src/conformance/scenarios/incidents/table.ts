@@ -47,6 +47,12 @@ async function crash(victim: RunningServer): Promise<Repair> {
   return () => victim.restart();
 }
 
+function freezeVolume({ volume }: RunningServer): Repair {
+  assert.ok(volume, 'the member has a volume of its own');
+  volume.freeze();
+  return () => volume.thaw();
+}
+
 function loseFiles({ dataDir }: RunningServer): Repair {
   const [files, elsewhere] = [join(dataDir, 'data/member'), join(dataDir, 'data/moved')];
   renameSync(files, elsewhere);
@@ -72,6 +78,7 @@ export const FAULTS = {
   'packet loss': (_victim, members) => losePackets(members),
   crash,
   'frozen process': suspend,
+  'frozen file system': freezeVolume,
   'lost files': loseFiles,
   'full disk': fillDisk,
 } satisfies Record<
