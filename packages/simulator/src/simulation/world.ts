@@ -303,8 +303,9 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     const first = this.readChecker(node);
     const check = first && checkOf(first);
     return (response) => {
-      const reads = this.readChecker(node)!;
-      (reads === first ? check : checkOf(reads, reads.firstArrival))?.(response);
+      // A response that takes several turns can end after its instance has stopped.
+      const reads = this.readChecker(node);
+      (reads === undefined || reads === first ? check : checkOf(reads, reads.firstArrival))?.(response);
     };
   }
 
