@@ -81,7 +81,9 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
     file: 'server/dist/member/witness/pair-view.js',
     find: 'if (record.retiredBy !== undefined)',
     replace: 'if (false)',
-    ...IN_CALM_PAIR,
+    profile: 'elections',
+    // The members must meet again before the faults end, and the operator deletes the record.
+    provoke: { seeds: 200, settings: { ...IN_CALM_PAIR.provoke?.settings, durationMs: 150_000 } },
   },
   {
     name: 'witness: two members serve although neither log reaches the floor',
