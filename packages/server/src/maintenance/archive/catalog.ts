@@ -73,7 +73,7 @@ export const byBaseOrder = (a: Base, b: Base): number => a.index - b.index || (a
 export const byLogOrder = (a: LogObject, b: LogObject): number =>
   a.firstIndex - b.firstIndex || b.index - a.index || a.wallMs - b.wallMs;
 
-/** Holds every name, as the deprecated `archiveSupport` promises. Members and commands use `readOutline`. */
+/** Holds every name in memory, unlike `readOutline`. */
 export async function readCatalog(store: ObjectStore): Promise<Catalog> {
   const spans = new Map<string, Span>();
   const bases = new Map<string, Base>();

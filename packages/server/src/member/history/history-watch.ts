@@ -34,6 +34,7 @@ import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { CommittedLog } from './committed-log.ts';
 import { HeldMessages } from './held-messages.ts';
+import { IdWait } from './id-wait.ts';
 import { SuspectedCopies } from './suspected-copies.ts';
 import { VoteGuard } from './vote-guard.ts';
 
@@ -87,8 +88,7 @@ export class HistoryWatch {
   readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
   readonly #warnings = new Map<string, Throttle>();
-  /** Set while a new member waits for the history ID before it serves. */
-  #unnamed: { readonly serve: () => void; readonly unasked: Set<bigint> } | undefined;
+  readonly #idWait: IdWait;
 
   constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
     const { clock, backend, history } = context;
@@ -103,6 +103,7 @@ export class HistoryWatch {
     );
     this.committed = new CommittedLog(log, loop);
     this.#guard = new VoteGuard(context);
+    this.#idWait = new IdWait(context);
     context.node.setEligibility({
       mayElect: (last) =>
         this.#copies.isSettled && context.witness()?.mayElect(last) !== false && this.#guard.mayElect(last),
@@ -260,13 +261,10 @@ export class HistoryWatch {
    * @param serve is called at once, or for a new member when it has stored the ID or no peer has supplied one
    */
   published(serve: () => void): void {
-    const { history, clock, cluster } = this.#context;
+    const { history, clock } = this.#context;
     const isNamed = history.current?.id !== undefined;
     if (isNamed || this.#hasDataAtStake) serve();
-    else {
-      const others = cluster.members().flatMap(({ id }) => (id === cluster.localId ? [] : [id]));
-      this.#unnamed = { serve, unasked: new Set(others) };
-    }
+    else this.#idWait.begin(serve);
     if (isNamed) return;
     this.leaderKnown();
     clock.defer(() => this.tick(clock.nowMs()));
@@ -301,10 +299,10 @@ export class HistoryWatch {
         this.#copies.forget(id);
         this.#guard.forget(id);
         this.#held.release(id);
-        this.#unnamed?.unasked.delete(id);
+        this.#idWait.asked(id);
       } else this.#ask(id, peer, nowMs);
     }
-    this.#serveIfNamed();
+    this.#idWait.serveIfOver();
     this.#held.tick(nowMs);
     this.#guard.tick();
     this.#adoptIfUnnamed();
@@ -374,19 +372,9 @@ export class HistoryWatch {
       if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
       if (report !== undefined && !isCopy) peer.instance = peer.responder = report.instance;
       this.#held.release(id);
-      this.#unnamed?.unasked.delete(id);
-      this.#serveIfNamed();
+      this.#idWait.asked(id);
+      this.#idWait.serveIfOver();
     });
-  }
-
-  #serveIfNamed(): void {
-    const { history, lifecycle, cluster } = this.#context;
-    if (this.#unnamed === undefined || !lifecycle.isRunning) return;
-    const { serve, unasked } = this.#unnamed;
-    const isAsking = cluster.members().some(({ id }) => unasked.has(id));
-    if (history.current?.id === undefined && (history.isDeriving || isAsking)) return;
-    this.#unnamed = undefined;
-    serve();
   }
 
   #foundCopy(peer: Peer, own: PeerReport, report: PeerReport, urls: readonly string[]): void {
@@ -464,7 +452,7 @@ export class HistoryWatch {
     if (!lifecycle.isReady && own.hasRunBefore) return;
     ownHistory
       .learn(history)
-      .then(() => this.#serveIfNamed())
+      .then(() => this.#idWait.serveIfOver())
       .catch(this.#fail);
   }
 
