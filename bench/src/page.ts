@@ -82,7 +82,7 @@ function answer(question: Question, results: Results): string[] {
   const { title, text, layout, figures } = question;
   const series = seriesOf(question, results);
   if (series.length === 0) return [];
-  const ids = figures.map(([id]) => id).filter((id) => id in results);
+  const ids = [...new Set(figures.map(([id]) => id))].filter((id) => id in results);
   const linked = question.ratios === 'linked' ? ratiosOf(question, results).map(pathOf) : [];
   const links = linked.map((path) => `[The table as a plot](${path})`);
   const images = picturesOf(question, results)

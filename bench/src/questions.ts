@@ -141,19 +141,18 @@ is a wait for its election timer, so on a slow or throttled CPU it starts sooner
   },
   {
     title: 'Commands and the JSON gateway',
-    text: `Each system's own \`etcdctl\` and \`etcdutl\` work on one plaintext member with 100 000 keys of 1 KB. A watch is timed until its last event.
-The gateway's lists have 10 000 keys with values of 8 bytes. \`npm run bench -- interfaces --show\` prints the other commands and inputs,
-and the figures of WebSocket, the proxies, the client, \`startMember\` and the console.`,
+    text: `**The machine was busy with other work during this measurement, at a load average of 10 to 20 on its two cores.** The times are therefore longer
+than on an idle machine, and a ratio also reflects how the load changed between the two turns of a round.
+
+Each system's own \`etcdctl\` and \`etcdutl\` work on one plaintext member, which has 100 000 keys unless the row says otherwise. A watch is timed until its last event.
+The gateway's lists have 10 000 keys. The compacted store has 20 000 keys of 256 bytes, which were written four times.
+The section \`interfaces\` also times the other commands, WebSocket, the proxies, the client, \`startMember\` and the console, on up to a million keys. It has no stored results.`,
     layout: 'figures',
     figures: [
-      ['interfaces', /^input-1kb: etcdutl (hashkv|snapshot status|.* serves)$/, '1 KB values'],
-      [
-        'interfaces',
-        /^input-1kb: etcdctl (snapshot save|watch .* FIRST|get (KEY|--prefix PREFIX))$/,
-        '1 KB values',
-      ],
-      ['interfaces', /^input-tiny: JSON gateway, .* list/, '8 B values'],
-      ['interfaces', /: node -e 0$/, 'for comparison'],
+      ['commands', /^commands-1kb:/, '$ (1 KB values)'],
+      ['commands', /^commands-tiny:/, '$ (8 B values)'],
+      ['commands', /^commands-history:/, '$ (a compacted store)'],
+      ['commands', /^commands-small:/, '$ (100 keys)'],
     ],
   },
   {

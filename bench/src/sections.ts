@@ -12,7 +12,7 @@ import { growth } from './workloads/growth.ts';
 import { histories } from './workloads/histories.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
-import { interfaces } from './workloads/interfaces.ts';
+import { commands, interfaces } from './workloads/interfaces.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
 import { kubeNodes } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
@@ -74,6 +74,7 @@ export const sections: readonly Section[] = [
   { id: 'single', baseline, workloads: [put, putLarge, putOneClient, get, range, txn, watch, start] },
   { id: 'v2', baseline: 'go-etcd-v2', workloads: [v2Get, v2Put, v2ProxyGet] },
   { id: 'proxies', baseline, workloads: proxyWorkloads },
+  { id: 'commands', baseline, needs: 'go', onDemand: true, workloads: commands },
   { id: 'interfaces', baseline, needs: 'go', onDemand: true, workloads: interfaces },
   { id: 'auth', workloads: [authV3, authV2] },
   { id: 'archive', onDemand: true, workloads: archive },

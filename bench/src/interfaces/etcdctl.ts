@@ -120,9 +120,11 @@ export const writingCommands: readonly Measure[] = [
     run: (site) => rewriteMs(site, (revision) => ['undo', FIRST_FOLDER, `--rev=${revision}`]),
   },
   command('defrag', () => ({ marker: 'Finished defragmenting' })),
-  command('del --prefix PREFIX', ({ keys }) => ({ marker: `${keys}\n` })),
+  { ...command('del --prefix PREFIX', ({ keys }) => ({ marker: `${keys}\n` })), goFailsOn: 'tenfold' },
   {
     name: 'etcdctl compaction --physical',
+    // It compacts what the previous measure has deleted.
+    goFailsOn: 'tenfold',
     run: async (site) => {
       const revision = String(await site.client.put('key', ''));
       return commandMs(site.etcdctl('compaction', '--physical', revision), { marker: 'compacted revision' });

@@ -15,6 +15,8 @@ export interface Measure {
   readonly inputs?: readonly Input['id'][];
   /** Go etcd has no counterpart. */
   readonly isQuorateOnly?: boolean;
+  /** An input on which Go etcd can exceed its own request timeout. */
+  readonly goFailsOn?: Input['id'];
   /** The figure is the median of this many runs. Default: 1. */
   readonly runs?: number;
   run(site: Site): Promise<number>;

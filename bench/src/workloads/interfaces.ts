@@ -34,10 +34,16 @@ async function figureOf({ name, unit = 'ms', runs = 1, run }: Measure, site: Sit
   return { name, unit, value: median(values) };
 }
 
-async function measure(row: string, input: Input, server: RunningServer, seconds: number): Promise<Figure[]> {
-  const selected = measures
+async function measure(
+  row: string,
+  input: Input,
+  offered: readonly Measure[],
+  server: RunningServer,
+  seconds: number,
+): Promise<Figure[]> {
+  const selected = offered
     .filter((one) => SELECTED.test(`${row}: ${one.name}`) && (one.inputs?.includes(input.id) ?? true))
-    .filter(({ isQuorateOnly }) => server.contender === 'quorate' || isQuorateOnly !== true);
+    .filter((one) => server.contender === 'quorate' || !(one.isQuorateOnly || one.goFailsOn === input.id));
   if (selected.length === 0) return [];
   await using resources = new AsyncDisposableStack();
   const client = resources.use(new EtcdClient({ endpoints: [server.url] }));
@@ -47,12 +53,29 @@ async function measure(row: string, input: Input, server: RunningServer, seconds
   return figures;
 }
 
-export const interfaces: readonly Workload[] = inputs.map((input) => {
-  const name = `input-${input.id}`;
+function workloadOf(name: string, input: Input, offered: readonly Measure[]): Workload {
   return {
     name,
     what: describeInput(input),
     isOncePerRun: input.id === 'tenfold',
-    run: (server, seconds) => measure(name, input, server, seconds),
+    run: (server, seconds) => measure(name, input, offered, server, seconds),
   };
+}
+
+export const interfaces: readonly Workload[] = inputs.map((input) =>
+  workloadOf(`input-${input.id}`, input, measures),
+);
+
+const MAIN_MEASURES: Partial<Record<Input['id'], RegExp>> = {
+  small: /^(node -e 0|etcdctl get KEY)$/,
+  '1kb':
+    /^etcd(utl (hashkv|snapshot status|.* serves)|ctl (snapshot save|watch .* FIRST|get --prefix PREFIX))$/,
+  tiny: /^(etcdctl snapshot save|JSON gateway, .* list .*)$/,
+  history: /^etcdutl hashkv$/,
+};
+
+/** The part of `interfaces` that the benchmark page shows. */
+export const commands: readonly Workload[] = inputs.flatMap((input) => {
+  const offered = measures.filter(({ name }) => MAIN_MEASURES[input.id]?.test(name));
+  return offered.length === 0 ? [] : [workloadOf(`commands-${input.id}`, input, offered)];
 });
