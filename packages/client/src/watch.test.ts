@@ -406,3 +406,33 @@ test('such a watch fails as compacted once the connection to its member breaks',
   await until(() => watch.done);
   assert.ok(hasMessage(watch.error, errors.compacted));
 });
+
+test('an idle watch that is compacted elsewhere moves at once from the revision that its member has reached', async () => {
+  const [first, second] = [new FakeMember(), new FakeMember()];
+  first.version = '3.7.0';
+  await Promise.all([first.start(), second.start()]);
+  const client = new EtcdClient({ endpoints: [first.endpoint, second.endpoint], healthCheckIntervalMs: 20 });
+  running.push(first, second, { stop: () => client.close() });
+  const put = (key: string): void => {
+    for (const { store } of [first, second]) store.put(Buffer.from(key), Buffer.from(key));
+  };
+  const seen = new Collector();
+  let returns = -1;
+  const onStale = (isStale: boolean): void => {
+    if (isStale) returns++;
+  };
+  const watch = client.watch({ key: Buffer.from('a') }, { ...seen, onStale });
+  await until(() => seen.created === 1);
+  put('b');
+  // The next poll for progress is a second away.
+  await until(() => watch.nextRevision === 3);
+  put('b');
+  second.store.compacted = 3;
+  first.loseLeader();
+  await until(() => returns > 0 || watch.nextRevision === 4);
+  for (let roundTrips = 0; roundTrips < 5; roundTrips++) await client.kv.get('b');
+  first.stop();
+  put('a');
+  await until(() => seen.values.length === 1 || watch.done);
+  assert.deepEqual([seen.values, watch.error], [['a'], undefined]);
+});

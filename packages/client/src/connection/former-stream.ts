@@ -35,7 +35,10 @@ export class FormerStream {
     for (const watch of stream.byId.values()) this.#depart(watch);
     stream.call.onMessage = (message) => this.#onResponse(WatchResponse.decode(Buffer.from(message)));
     stream.call.onEnd = () => this.close();
-    stream.onTick = () => this.#tick();
+    stream.onTick = () => {
+      this.#review();
+      this.#pollProgress();
+    };
     this.#timer = systemClock.setTimer(COMPACTED_WATCH_WAIT_MS, () => this.close());
   }
 
@@ -55,6 +58,8 @@ export class FormerStream {
     place.missed = undefined;
     setStale(watch, true);
     for (const response of missed) this.#hub.deliver(watch, response);
+    // An idle watch may lag by a progress interval, and the member's own revision may not be compacted yet.
+    this.#pollProgress();
   }
 
   /** The watches that are back resume elsewhere for good. */
@@ -77,12 +82,13 @@ export class FormerStream {
     if (watch === undefined) {
       if (response.watchId !== -1 || !this.#stream.hasOrderedProgress) return;
       for (const one of this.#places.keys()) if (this.serves(one)) recordProgress(one, response);
+      this.#review();
     } else if (this.serves(watch)) this.#hub.deliver(watch, response);
     else this.#places.get(watch)?.missed?.push(response);
   }
 
   /** A watch that has advanced elsewhere needs no place here, and one that has advanced here tries the other members again. */
-  #tick(): void {
+  #review(): void {
     for (const [watch, { nextRevision }] of [...this.#places]) {
       if (!watch.done && watch.nextRevision === nextRevision) continue;
       if (watch.done || !this.serves(watch)) this.#places.delete(watch);
@@ -92,6 +98,9 @@ export class FormerStream {
       }
     }
     if (this.#places.size === 0) this.close();
-    else if (this.#stream.hasOrderedProgress) this.#stream.sendProgressRequest();
+  }
+
+  #pollProgress(): void {
+    if (this.#places.size > 0 && this.#stream.hasOrderedProgress) this.#stream.sendProgressRequest();
   }
 }
