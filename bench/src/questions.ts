@@ -185,7 +185,7 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
 values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bursts of larger values and a stalled snapshot download; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
 The longest commit is the upper bound of its histogram bucket.
 A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.
-The table shows store format 2. With format 3, "growing" was run for one round at 1000 MB (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`, \`--rounds 1\`). It reached 1669 MiB,
+The history "growing" was also run for one round at 1000 MB (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`, \`--rounds 1\`). It reached 1669 MiB,
 and then took 9.4 % of a core at 50 writes/s. In a separate run, Go etcd reached 2554 MiB and took 14 %.`,
     layout: 'workloads',
     ratios: 'none',
