@@ -74,7 +74,7 @@ function sources(ids: readonly string[], results: Results): string {
   const list = (some: readonly string[]): string => some.map((id) => `\`${id}\``).join(', ');
   const earlier = ids.filter((id) => markOfEarlierVersion(results[id]) !== '');
   const current = ids.filter((id) => !earlier.includes(id));
-  const parts = [list(current), earlier.length > 0 ? `${list(earlier)} on [an earlier build](#method)` : ''];
+  const parts = [list(current), earlier.length > 0 ? `${list(earlier)} on [another build](#method)` : ''];
   return `The rows come from ${parts.filter((part) => part !== '').join(', and from ')}.`;
 }
 

@@ -104,11 +104,11 @@ test("the README's figures match the recorded results, and new results replace t
   assert.equal(renderReadme(rendered, readResults()), readme);
 });
 
-test('the page marks a section of an earlier build, and names that build once, with its machine', () => {
+test('the page marks a section of another build, and names that build once, with its machine', () => {
   const page = renderPage({
     'cold-start': { ...run(rate([1], [1])), software: 'Quorate 0.1.0', machine: 'two cores', date: 'today' },
   });
-  assert.ok(page.includes('`cold-start` on [an earlier build](#method)'));
+  assert.ok(page.includes('`cold-start` on [another build](#method)'));
   assert.deepEqual(page.match(/.*0\.1\.0.*/g), ['| Quorate 0.1.0 | two cores | today | `cold-start` (1) |']);
 });
 
