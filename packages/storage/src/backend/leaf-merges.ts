@@ -43,7 +43,7 @@ function recordKeyOf(record: LeafRecord): Uint8Array {
  */
 export function divideRemovals(
   environment: LmdbEnvironment,
-  packed: Float64Array,
+  packed: ArrayLike<number>,
 ): { earlier: Removals[]; last: Removals } {
   const revisions: Revision[] = [];
   for (let at = 0; at < packed.length; at += 2)
@@ -74,6 +74,14 @@ export class Removals {
   constructor(environment: LmdbEnvironment, revisions: readonly Revision[]) {
     this.#environment = environment;
     this.#revisions = revisions;
+  }
+
+  /** Performs them in a transaction of their own. */
+  commit(): void {
+    this.#environment.write(0, () => {
+      this.merge();
+      this.finish();
+    });
   }
 
   /** Performs the removals that allow leaves to be merged, and merges those. */

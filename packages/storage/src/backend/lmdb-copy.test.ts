@@ -6,6 +6,7 @@ import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { readNewestMeta } from '../pages/packer.ts';
 import { checkPinnedPages } from '../pages/scan.ts';
+import { maxRemovalsPerCommit, maxRemovedBytesPerTransaction } from './limits.ts';
 import { LmdbCopy } from './lmdb-copy.ts';
 import { dataFileName, LmdbEnvironment } from './lmdb-environment.ts';
 import { encodeRevisionKey } from './revision-key.ts';
@@ -66,6 +67,47 @@ for (const [sizes, removesEvery] of [
     const share = copy.environment.size().bytesInUse / freeBytes;
     await Promise.all([from.close(), copy.environment.close()]);
     assert.ok(share > 0.98 && share <= 1, `${share}`);
+  });
+}
+
+for (const [count, valueBytes, maxFreedBytes] of [
+  [3 * maxRemovalsPerCommit, 4000, maxRemovalsPerCommit * 4000],
+  [(2 * maxRemovedBytesPerTransaction) / 2 ** 20, 2 ** 20, maxRemovedBytesPerTransaction],
+] as const) {
+  test(`a copy repeats a compaction of ${valueBytes}-byte values in transactions that each free few pages`, async (t) => {
+    const directory = testDirectory(t);
+    const from = new LmdbEnvironment(join(directory, 'from'), MAP_BYTES);
+    const mains = Array.from({ length: count }, (_, at) => at + 1);
+    const value = Buffer.alloc(valueBytes);
+    from.write(0, () => {
+      for (const main of [...mains, count + 1]) from.append('key', encodeRevisionKey(main, 0, false), value);
+    });
+    const copy = new LmdbCopy(from, join(directory, 'to'), MAP_BYTES);
+    await copy.run({ bytesInUse: from.pageBytes, slackPages: 0 }, 0);
+    const removals = Float64Array.from(mains.flatMap((main) => [main, 0]));
+    const none = new Float64Array();
+    copy.note({
+      kind: 'commit',
+      id: 1,
+      flush: false,
+      bytes: Buffer.alloc(0),
+      appends: none,
+      removals,
+      changes: none,
+    });
+    const to = copy.environment;
+    const write = to.write.bind(to);
+    const freed: number[] = [];
+    t.mock.method(to, 'write', (bytes: number, action: () => void) => {
+      const before = to.size().bytesInUse;
+      write(bytes, action);
+      freed.push(before - to.size().bytesInUse);
+    });
+    await copy.finish(() => {});
+    const left = to.read('key', undefined, undefined, 0, MAP_BYTES).map(({ key }) => key);
+    await Promise.all([from.close(), to.close()]);
+    assert.deepEqual(left, [encodeRevisionKey(count + 1, 0, false)]);
+    assert.ok(Math.max(...freed) < 1.2 * maxFreedBytes, `${freed}`);
   });
 }
 

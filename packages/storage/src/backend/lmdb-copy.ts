@@ -8,10 +8,12 @@ import { assert, coverageMark, keyFromLatin1, latin1Key } from '@quorate/base';
 import { nodeDisk, rmSync, syncFile, syncHandle } from '@quorate/host';
 import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
 import { PagePacker, readNewestMeta } from '../pages/packer.ts';
+import { divideRemovals } from './leaf-merges.ts';
 import {
   defragmentSliceBytes,
   defragmentSliceRecords,
   maxDefragmentRounds,
+  maxRemovalsPerCommit,
   repackSlackShare,
 } from './limits.ts';
 import { dataFileName, LmdbEnvironment } from './lmdb-environment.ts';
@@ -25,7 +27,8 @@ import { type BucketName, bucketNames } from './types.ts';
 /** The records that commits have touched. Appended revisions are found by their order, so only the first one is kept. */
 class Touched {
   firstAppended: Uint8Array | undefined;
-  readonly removed: Uint8Array[] = [];
+  /** As in a `CommitRequest`. */
+  readonly removals: number[] = [];
   readonly changed = new Map<BucketName, Set<string>>();
   private records = 0;
   private bytes = 0;
@@ -43,10 +46,7 @@ class Touched {
       const subMark = appends[1] as number;
       this.firstAppended = encodeRevisionKey(appends[0] as number, subMark >> 1, false);
     }
-    for (let at = 0; at < removals.length; at += 2) {
-      const subMark = removals[at + 1] as number;
-      this.removed.push(encodeRevisionKey(removals[at] as number, subMark >> 1, (subMark & 1) === 1));
-    }
+    for (const number of removals) this.removals.push(number);
     for (let at = 0; at < changes.length; at += 5) {
       const name = bucketNames[changes[at] as number] as BucketName;
       const offset = changes[at + 1] as number;
@@ -177,10 +177,8 @@ export class LmdbCopy {
   private async carryOver(touched: Touched): Promise<void> {
     this.from.refresh();
     if (touched.firstAppended !== undefined) await this.carryRecords('key', touched.firstAppended);
+    await this.carryRemovals(touched.removals);
     const to = this.environment;
-    to.write(0, () => {
-      for (const key of touched.removed) to.remove('key', key);
-    });
     for (const [name, keys] of touched.changed) {
       to.write(0, () => {
         for (const text of keys) {
@@ -190,6 +188,19 @@ export class LmdbCopy {
           else to.put(name, key, value);
         }
       });
+    }
+  }
+
+  /** The copy inherits the free list of these transactions, so they have the same limits as a compaction's own. */
+  private async carryRemovals(packed: readonly number[]): Promise<void> {
+    const step = 2 * maxRemovalsPerCommit;
+    for (let at = 0; at < packed.length; at += step) {
+      const { earlier, last } = divideRemovals(this.environment, packed.slice(at, at + step));
+      for (const removals of [...earlier, last]) {
+        this.controller.signal.throwIfAborted();
+        removals.commit();
+        await new Promise((resolve) => setImmediate(resolve));
+      }
     }
   }
 

@@ -217,12 +217,7 @@ export class LmdbWriter {
       this.file.expectOwnContents();
       const { earlier, last } = divideRemovals(this.environment, request.removals);
       // These go first, because they can be repeated if the request has to wait for disk space.
-      for (const removals of earlier) {
-        this.environment.write(0, () => {
-          removals.merge();
-          removals.finish();
-        });
-      }
+      for (const removals of earlier) removals.commit();
       this.environment.write(request.bytes.length, () => this.write(request, last));
       this.file.committed();
       if ((request.flush || !this.isDurable) && this.settings.unsafeNoSync !== true) {
