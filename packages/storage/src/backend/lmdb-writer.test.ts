@@ -1,14 +1,17 @@
 // The writer without its thread, so that requests come exactly when they are to.
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, renameSync, statSync } from 'node:fs';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { systemClock } from '@quorate/base';
+import { systemClock, withProbes } from '@quorate/base';
 import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { defaultMapSizeBytes, hashSliceBytes } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
+import { LmdbEnvironment } from './lmdb-environment.ts';
 import type { WriterReply } from './lmdb-protocol.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
+import { encodeRevisionKey, mainOf } from './revision-key.ts';
 import { closedText } from './types.ts';
 import type { UnnumberedRequest } from './writer-thread.ts';
 
@@ -66,6 +69,61 @@ test('a hash goes on where it began when a defragmentation exchanges the files',
     assert.equal(hashOf(reply), hash);
   }
   assert.equal((await ask({ kind: 'close' })).kind, 'done');
+});
+
+test('removals in several transactions go lowest first, and continue after a full disk', async (t) => {
+  const directory = join(testDirectory(t), 'db.lmdb');
+  const environment = new LmdbEnvironment(directory, defaultMapSizeBytes);
+  environment.write(0, () => {
+    for (const main of [2, 3, 4, 5, 6])
+      environment.append('key', encodeRevisionKey(main, 0, false), Buffer.alloc(100_000));
+  });
+  await environment.close();
+  const { write } = LmdbEnvironment.prototype;
+  /** The revisions that a crash would leave after each transaction. */
+  const states: string[] = [];
+  let attempts = 0;
+  t.mock.method(
+    LmdbEnvironment.prototype,
+    'write',
+    function (this: LmdbEnvironment, bytes: number, action: () => void) {
+      if (++attempts === 3)
+        throw Object.assign(new Error('the disk is full'), { code: constants.errno.ENOSPC });
+      write.call(this, bytes, action);
+      states.push(
+        [...this.entries('key', { start: Buffer.alloc(1) })].map(({ key }) => mainOf(key)).join(''),
+      );
+    },
+  );
+  const replies: string[] = [];
+  const committed = Promise.withResolvers<void>();
+  const closed = Promise.withResolvers<void>();
+  const writer = new LmdbWriter({ directory, mapSizeBytes: defaultMapSizeBytes }, ({ id, kind }) => {
+    if (id === 2) replies.push(kind);
+    if (id === 2 && kind !== 'outOfSpace') committed.resolve();
+    if (id === 3) closed.resolve();
+  });
+  const none = new Float64Array();
+  const removals = Float64Array.of(4, 0, 2, 0, 5, 0, 3, 0);
+  writer.handle({ kind: 'waitForSpace', id: 1, waits: true });
+  withProbes({ limits: { maxRemovedBytesPerTransaction: 1 }, marks: new Set() }, () =>
+    writer.handle({
+      kind: 'commit',
+      id: 2,
+      flush: true,
+      bytes: new Uint8Array(),
+      appends: none,
+      removals,
+      changes: none,
+    }),
+  );
+  assert.deepEqual(states, ['3456', '456']);
+  // This ends the wait at the next poll.
+  writer.handle({ kind: 'waitForSpace', id: 1, waits: false });
+  await committed.promise;
+  writer.handle({ kind: 'close', id: 3 });
+  await closed.promise;
+  assert.deepEqual([replies, states.at(-1)], [['outOfSpace', 'done'], '6']);
 });
 
 test('a hash does not hold up the close', async (t) => {

@@ -53,13 +53,14 @@ test("a file's hash at each revision, and its number of keys, are those of the s
   }
 });
 
+const runOf = ([key, value]: [Uint8Array, Uint8Array]) => ({
+  count: 1,
+  sizes: Uint32Array.of(key.length, value.length),
+  bytes: Buffer.concat([key, value]),
+});
+
 /** Hashes a store that has these records. */
 function hashOf(buckets: Partial<Record<BucketName, [Uint8Array, Uint8Array][]>>): number {
-  const runOf = ([key, value]: [Uint8Array, Uint8Array]) => ({
-    count: 1,
-    sizes: Uint32Array.of(key.length, value.length),
-    bytes: Buffer.concat([key, value]),
-  });
   return hashStored((name) => buckets[name]?.map(runOf) ?? [], 0).hash;
 }
 
@@ -76,4 +77,10 @@ test('a key that is created twice is one key, as it is in a member', () => {
   ];
   const meta: [Uint8Array, Uint8Array][] = [[bytes('finishedCompactRev'), encodeRevisionKey(2, 0, false)]];
   assert.equal(hashOf({ meta, key: [created(2), created(3)] }), hashOf({ meta, key: [created(3)] }));
+});
+
+test('the record that a revision bump leaves is not a key', () => {
+  const keys = new StoredKeys();
+  keys.add(runOf([encodeRevisionKey(1000, 0, false), new Uint8Array()]));
+  assert.equal(keys.countLive(), 0);
 });
