@@ -93,6 +93,33 @@ test('three members bootstrap through our own v2 API, serve, and restart without
   });
 });
 
+test('a member that restarts after its v2 registration founds with those that wait for it, but not once all are wiped', async () => {
+  await withRegistry('ours', async ({ clientPort }) => {
+    await setV2(clientPort, '/again/_config/size', '3');
+    const args = ['--discovery', `http://127.0.0.1:${clientPort}/v2/keys/again`];
+    const logs = (member: TestMember, text: string) =>
+      eventually(text, 30_000, async () => member.log.includes(text) || undefined);
+    await withMembers(three(args).slice(0, 1), async ([first]) => {
+      await logs(first!, 'found self from discovery server');
+      await first!.end('SIGKILL');
+      await withMembers(three(args).slice(1), async (others) => {
+        await logs(others[0]!, 'all members have registered');
+        first!.start(args);
+        const members = [first!, ...others];
+        await checkCluster(members);
+
+        await Promise.all(members.map((member) => member.end('SIGKILL')));
+        for (const member of members) {
+          rmSync(member.dataDir, { recursive: true });
+          member.log = '';
+          member.start(args);
+        }
+        for (const member of members) await logs(member, 'found duplicate id');
+      });
+    });
+  });
+});
+
 test('three members bootstrap through the v3 API, ours', async () => {
   await withRegistry('ours', async ({ clientPort }) => {
     await put(clientPort, '/_etcd/registry/t3/_config/size', '3');

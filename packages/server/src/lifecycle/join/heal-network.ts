@@ -47,12 +47,20 @@ export class RealHealNetwork implements HealNetwork {
     const discover = createDiscovery(config, {
       clock: systemClock,
       logger: logger.named('server/discovery'),
+      isBeingFounded: (cluster) => this.#isBeingFounded(cluster),
     });
     this.#discovered ??= await discover?.(
       Wal.exists(nodeDisk, dataPaths(config.dataDir, config.walDir).walDir),
     );
     const wasAdded = config.initialClusterState === 'existing' && config.selfHeal === undefined;
     return readSeeds({ ...config, ...this.#discovered, wasAdded });
+  }
+
+  async #isBeingFounded(cluster: DiscoveredCluster): Promise<boolean> {
+    const { others, plan } = await readSeeds({ ...this.#parts.config, ...cluster });
+    if (typeof plan === 'string') return false;
+    const standings = await Promise.all(others.map((urls) => this.ask(urls)));
+    return standings.some((standing) => standing.kind === 'waiting' && standing.founds === plan.clusterId);
   }
 
   ask(peerURLs: readonly string[], timeoutMs?: number) {

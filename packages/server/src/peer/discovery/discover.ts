@@ -23,6 +23,8 @@ export interface DiscoveringMember {
 export interface DiscoveryParts {
   readonly clock: Clock;
   readonly logger: Logger;
+  /** See `JoinOptions.isAwaited`. */
+  readonly isBeingFounded?: (cluster: DiscoveredCluster) => Promise<boolean>;
 }
 
 /** @returns undefined unless the settings name a discovery service */
@@ -50,7 +52,9 @@ async function discoverByRegistry(
   let registry: Registry | undefined;
   try {
     registry = openRegistry(discovery, parts.clock);
-    const initialCluster = await joinRegistry(registry, { id, value }, { ...parts, resuming });
+    const isAwaited = async (initialCluster: string) =>
+      (await parts.isBeingFounded?.({ initialCluster, initialClusterToken })) === true;
+    const initialCluster = await joinRegistry(registry, { id, value }, { ...parts, resuming, isAwaited });
     return { initialCluster, initialClusterToken };
   } catch (error) {
     if (!(error instanceof DiscoveryFailure)) throw error;
@@ -80,7 +84,9 @@ function advise(error: DiscoveryFailure, member: DiscoveringMember, logger: Logg
   if (error.message === reasons.duplicateId) {
     logger.warn('the discovery service already lists this member', fields);
     logger.warn('if this member has run before, start it with its original data directory');
-    logger.warn('if the cluster never formed, start all members with a new discovery token');
+    logger.warn(
+      'if the cluster never formed, start this member again once the others have registered, or start all with a new discovery token',
+    );
   } else if (error.message === reasons.duplicateName) {
     logger.warn('the discovery service lists another member with this name', fields);
     logger.warn('a discovery token forms one cluster only; create a new token');

@@ -79,6 +79,18 @@ test('the registrations of other members are validated', async () => {
   );
 });
 
+test('a member takes its earlier registration only while another one waits to found that cluster', async () => {
+  const rejoin = (size: string, isAwaited: boolean) => {
+    const registry = registryOf(size, 'b=http://h:2');
+    registry.add(self.id, self.value);
+    const options = { clock: hurriedClock(), logger: silentLogger, resuming: false };
+    return joinRegistry(registry, self, { ...options, isAwaited: async () => isAwaited });
+  };
+  assert.equal(await rejoin('2', true), 'b=http://h:2,a=http://h:1');
+  await assert.rejects(rejoin('2', false), /duplicate id/);
+  await assert.rejects(rejoin('3', true), /duplicate id/);
+});
+
 test('a duplicate ID fails discovery, unless this member made the registration', async () => {
   const taken = registryOf('1');
   taken.add(self.id, self.value);

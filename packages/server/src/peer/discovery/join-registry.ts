@@ -42,6 +42,11 @@ export interface JoinOptions {
   readonly logger: Logger;
   /** An earlier run of this member registered and then created its log. */
   readonly resuming: boolean;
+  /**
+   * Whether another member still waits to found this initial cluster. It waits for every founder, so it would wait for ever for one
+   * that has restarted since its registration. Members that have all lost their data wait for nobody, because each is refused.
+   */
+  readonly isAwaited?: (initialCluster: string) => Promise<boolean>;
 }
 
 interface Look {
@@ -116,9 +121,10 @@ class Joining {
       }
     });
     if (answer === 'registered') return;
-    if (mayBeOurs) {
-      const { members } = await this.#retried('reading the registered members', () => this.#registry.list());
-      if (members.some(({ id, value }) => id === self.id && value === self.value)) return;
+    const { members, size } = await this.#retried('reading the registered members', () => this.#look());
+    if (members.some(({ id, value }) => id === self.id && value === self.value)) {
+      if (mayBeOurs) return;
+      if (members.length === size && (await this.#options.isAwaited?.(initialCluster(members, size)))) return;
     }
     throw new DiscoveryFailure(reasons.duplicateId);
   }
