@@ -35,6 +35,8 @@ export interface HealNetwork {
   seeds(options?: { readonly isEmpty: boolean }): Promise<Seeds>;
   /** Never rejects. */
   ask(peerURLs: readonly string[], timeoutMs?: number): Promise<Standing>;
+  /** Whether two lists of URLs resolve to the same addresses. Undefined for a network without host names. Never rejects. */
+  sameAddresses?(a: readonly string[], b: readonly string[]): Promise<boolean>;
   /** @returns the members after the change @throws Error (rejects): the change may still take effect; FatalError if no retry helps */
   change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]>;
   /** Locks the data directory and opens the ports. @returns the function that undoes it @throws FatalError (rejects) */

@@ -23,13 +23,18 @@ function setUp(t: TestContext, { configured = [2, 3], clusterVersionLimit = '' }
   const own = testProcess(t);
   const place = new TestPlace({ ...own, directory: own.paths.dataDir });
   const timeouts = new Set<number | undefined>();
-  const world = { aliases: [] as string[], reception: undefined as Reception | undefined };
+  const world = {
+    aliases: [] as string[],
+    names: [] as string[],
+    reception: undefined as Reception | undefined,
+  };
   const network: HealNetwork = {
     seeds: async () => ({ ownUrls: peerUrlsOf(1), others: configured.map(peerUrlsOf), plan: 'added' }),
     async ask(urls, timeoutMs) {
       timeouts.add(timeoutMs);
       return world.aliases.includes(String(urls)) ? world.reception!.standing() : own.ask(urls);
     },
+    sameAddresses: async (urls) => world.names.includes(String(urls)),
     change: () => assert.fail('it changes no membership'),
     async listen(reception) {
       world.reception = reception;
@@ -161,6 +166,20 @@ test('a member that lost its data may rejoin under its ID if a majority of the o
   // A peer that has not seen it start is no proof that it never did.
   respond(listing([...others, started]), listing([...others, added]));
   assert.deepEqual([await found(), logged(/has been started before/)], [7n, 2]);
+});
+
+test('a member that cannot reach its own URL takes the place whose host name resolves to that URL', async (t) => {
+  const { found, respond, world } = setUp(t);
+  respond(listing([...others, { ...added, peerURLs: peerUrlsOf(8) }]));
+  await assert.rejects(found(), /no member has the peer URLs/);
+  world.names = peerUrlsOf(8);
+  assert.equal(await found(), 7n);
+});
+
+test('a peer URL that leads back to this process is named as the reason why no peer responds', async (t) => {
+  const { found, world } = setUp(t, { configured: [2] });
+  world.aliases = peerUrlsOf(2);
+  await assert.rejects(found(), new RegExp(`${peerUrlsOf(2)} leads to this process`));
 });
 
 test('learners do not count toward that majority', async (t) => {

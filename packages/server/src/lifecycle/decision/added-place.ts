@@ -101,7 +101,14 @@ export function addOwnPlace(seen: Observation, enrolment: Enrolment, others: rea
 
 /** As in etcd, a closed port ends the start at once. A name that does not resolve yet, or a slow link, gets some time. */
 function withoutPeers(seen: Observation, others: readonly Peer[]): Decision {
-  const reason = `cannot fetch cluster info from peer urls: ${describeAll(others) || '--initial-cluster names no other member'}`;
+  const loops = seen.peers
+    .filter((peer) => peer.role === 'founder' && isSelf(seen, peer))
+    .map(
+      ({ urls }) =>
+        `${urls} leads to this process, so that member needs a peer URL that other hosts can reach`,
+    );
+  const found = [describeAll(others), ...loops].filter(Boolean).join('; ');
+  const reason = `cannot fetch cluster info from peer urls: ${found || '--initial-cluster names no other member'}`;
   const isClosed = others.every(({ standing }) => standing.kind === 'silent' && standing.sign === 'refused');
   return isClosed || seen.hasWaited === true ? exit(reason) : wait(reason);
 }

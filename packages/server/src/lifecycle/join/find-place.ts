@@ -232,6 +232,12 @@ class Search {
           isDistant && target.role !== 'own' ? DISTANT_PEER_TIMEOUT_MS : undefined,
         );
         if (standing.kind !== 'silent') return { ...target, standing };
+        // Behind NAT, a member cannot reach itself at the name under which it was added.
+        const isOwn =
+          wasAdded &&
+          target.role === 'hearsay' &&
+          (await network.sameAddresses?.(target.urls, seeds.ownUrls));
+        if (isOwn) return { ...target, role: 'own', standing };
         const before = previous.find(({ urls }) => sharesUrl(urls, target.urls));
         const lastResponse = before?.standing.kind === 'silent' ? before.lastResponse : before?.standing;
         return { ...target, standing, lastResponse };

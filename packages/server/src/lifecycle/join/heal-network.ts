@@ -18,6 +18,7 @@ import { HEAL_PATH } from '../../peer/http/paths.ts';
 import { fail } from '../../peer/http/respond.ts';
 import { askStanding, requestChange, respondWithStanding } from '../../peer/requests/healing.ts';
 import { parseMemberUrls } from '../../state/membership/urls.ts';
+import { sameAddresses } from '../bootstrap/resolve.ts';
 import type { RunningPeer } from '../decision/observation.ts';
 import { type PortParts, Ports } from '../instance/ports.ts';
 import type { HealNetwork, Reception, Seeds } from '../parts.ts';
@@ -32,6 +33,7 @@ export class RealHealNetwork implements HealNetwork {
   readonly #joinClient: JoinClient | undefined;
   #discovered: DiscoveredCluster | undefined;
   #changes = 0;
+  readonly sameAddresses = sameAddresses;
 
   constructor(parts: PortParts & { readonly metrics: Metrics }) {
     const { config, tls } = parts;
