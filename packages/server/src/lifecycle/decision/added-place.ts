@@ -93,10 +93,12 @@ export function addOwnPlace(seen: Observation, enrolment: Enrolment, others: rea
       `member ${hex64(clash.id)} already has this ${atOwnUrl ? '--initial-advertise-peer-urls' : '--name'}; ` +
         `choose another, or run "etcdctl member remove ${hex64(clash.id)}" if this member replaces it`,
     );
-  if (isOwnAddition) return { action: 'resume', identity: { memberId: atOwnUrl.id, clusterId }, members };
   const via = others.filter(isRunning).filter(({ standing }) => standing.clusterId === clusterId);
   if (via.length === 0) return withoutPeers(seen, others);
-  return incompatible(seen, via) ?? { action: 'join', via, replaces: [] };
+  const entry: Decision = isOwnAddition
+    ? { action: 'resume', identity: { memberId: atOwnUrl.id, clusterId }, members }
+    : { action: 'join', via, replaces: [] };
+  return incompatible(seen, via) ?? entry;
 }
 
 /** As in etcd, a closed port ends the start at once. A name that does not resolve yet, or a slow link, gets some time. */

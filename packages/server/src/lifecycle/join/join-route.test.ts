@@ -94,6 +94,15 @@ function setUp(t: TestContext, ...listed: ClusterMember[]) {
   };
 }
 
+test('a join refuses a cluster version that it does not support, also if its learner is already listed', async (t) => {
+  for (const listed of [[], [learner()]]) {
+    const { begin, cluster, standings, paths } = setUp(t, ...listed);
+    standings.set(2, standingOf(cluster.members, { clusterVersion: '9.0.0' }));
+    await assert.rejects(begin(), /incompatible with current running cluster/);
+    assert.deepEqual([cluster.changes, readJoinRecord(paths)], [[], undefined]);
+  }
+});
+
 test('a join adds a learner, or takes the one that it added before a crash, and is recorded until the promotion', async (t) => {
   for (const listed of [[], [learner()]]) {
     const { begin, cluster, paths, state, instance } = setUp(t, ...listed);
