@@ -117,7 +117,7 @@ export const MAX_LOGINS = 10;
 /** How long requests wait for a new token after an outage, before they use the old one. */
 export const TOKEN_RENEWAL_WAIT_MS = 1_500;
 
-/** Unconsumed events of one watch iterator; beyond this the watch pauses. */
+/** Unconsumed events of one watch iterator; beyond this the watch pauses. Also those that a former stream keeps for one watch. */
 export const MAX_WATCH_BUFFER_BYTES = 4 * 1024 * 1024;
 /** Estimated memory of an event besides its key and value. */
 export const EVENT_OVERHEAD_BYTES = 512;

@@ -5,7 +5,7 @@
  */
 import { systemClock, type Timer } from '@quorate/base';
 import { WatchResponse } from '@quorate/proto';
-import { COMPACTED_WATCH_WAIT_MS } from '../common/limits.ts';
+import { COMPACTED_WATCH_WAIT_MS, MAX_WATCH_BUFFER_BYTES } from '../common/limits.ts';
 import type { Watch } from './watch.ts';
 import { recordProgress, setStale } from './watch-responses.ts';
 import type { WatchStream } from './watch-stream.ts';
@@ -21,21 +21,29 @@ interface Place {
   readonly nextRevision: number;
   /** The responses that have arrived for it here since then. Undefined once it is back. */
   missed: WatchResponse[] | undefined;
+  missedBytes: number;
 }
 
 export class FormerStream {
   readonly #stream: WatchStream;
   readonly #hub: Hub;
   readonly #places = new Map<Watch, Place>();
+  /** The watches that the application has requested progress for. */
+  readonly #awaitProgress = new WeakSet<Watch>();
   readonly #timer: Timer;
+  /** Whether a progress request has been sent since the last response and the last tick. */
+  #isPolling = false;
 
   constructor(stream: WatchStream, hub: Hub) {
     this.#stream = stream;
     this.#hub = hub;
     for (const watch of stream.byId.values()) this.#depart(watch);
-    stream.call.onMessage = (message) => this.#onResponse(WatchResponse.decode(Buffer.from(message)));
+    stream.call.onMessage = (message) =>
+      this.#onResponse(WatchResponse.decode(Buffer.from(message)), message.length);
     stream.call.onEnd = () => this.close();
     stream.onTick = () => {
+      // Go etcd ignores a request while a watch is catching up.
+      this.#isPolling = false;
       this.#review();
       this.#pollProgress();
     };
@@ -57,14 +65,25 @@ export class FormerStream {
     const { missed = [] } = place;
     place.missed = undefined;
     setStale(watch, true);
-    for (const response of missed) this.#hub.deliver(watch, response);
+    for (const response of missed) if (this.serves(watch)) this.#hub.deliver(watch, response);
     // An idle watch may lag by a progress interval, and the member's own revision may not be compacted yet.
     this.#pollProgress();
   }
 
+  /** The watch receives the next progress response while it is back. */
+  requestProgress(watch: Watch): void {
+    this.#awaitProgress.add(watch);
+    if (this.serves(watch)) this.#pollProgress();
+  }
+
+  /** Ends the watch's place for good. The stream ends with the last one. */
+  release(watch: Watch): void {
+    if (this.#places.delete(watch) && this.#places.size === 0) this.close();
+  }
+
   /** The watches that are back resume elsewhere for good. */
   close(): void {
-    const returned = [...this.#places.keys()].filter((watch) => this.serves(watch) && !watch.done);
+    const returned = [...this.#places.keys()].filter((watch) => this.serves(watch));
     this.#places.clear();
     this.#stream.byId.clear();
     this.#timer.cancel();
@@ -73,34 +92,52 @@ export class FormerStream {
   }
 
   #depart(watch: Watch): void {
-    this.#places.set(watch, { nextRevision: watch.nextRevision, missed: [] });
+    this.#places.set(watch, { nextRevision: watch.nextRevision, missed: [], missedBytes: 0 });
   }
 
-  #onResponse(response: WatchResponse): void {
-    const watch = this.#stream.byId.get(response.watchId);
+  #onResponse(response: WatchResponse, bytes: number): void {
     if (response.created) return;
+    const watch = this.#stream.byId.get(response.watchId);
     if (watch === undefined) {
-      if (response.watchId !== -1 || !this.#stream.hasOrderedProgress) return;
-      for (const one of this.#places.keys()) if (this.serves(one)) recordProgress(one, response);
-      this.#review();
-    } else if (this.serves(watch)) this.#hub.deliver(watch, response);
-    else this.#places.get(watch)?.missed?.push(response);
+      if (response.watchId === -1 && this.#stream.hasOrderedProgress) this.#onProgress(response);
+      return;
+    }
+    const place = this.#places.get(watch);
+    if (place === undefined) return;
+    if (place.missed === undefined) this.#hub.deliver(watch, response);
+    else if (place.missedBytes > MAX_WATCH_BUFFER_BYTES) this.release(watch);
+    else {
+      place.missed.push(response);
+      place.missedBytes += bytes;
+    }
+  }
+
+  #onProgress(response: WatchResponse): void {
+    this.#isPolling = false;
+    for (const watch of this.#places.keys()) {
+      if (!this.serves(watch)) continue;
+      if (this.#awaitProgress.delete(watch)) this.#hub.deliver(watch, response);
+      else recordProgress(watch, response);
+    }
+    this.#review();
   }
 
   /** A watch that has advanced elsewhere needs no place here, and one that has advanced here tries the other members again. */
   #review(): void {
-    for (const [watch, { nextRevision }] of [...this.#places]) {
-      if (!watch.done && watch.nextRevision === nextRevision) continue;
-      if (watch.done || !this.serves(watch)) this.#places.delete(watch);
+    for (const [watch, { nextRevision }] of this.#places) {
+      if (watch.nextRevision === nextRevision) continue;
+      if (!this.serves(watch)) this.release(watch);
       else {
         this.#depart(watch);
         this.#hub.resume(watch);
       }
     }
-    if (this.#places.size === 0) this.close();
   }
 
+  /** One request at a time, because each response costs a pass over all watches. */
   #pollProgress(): void {
-    if (this.#places.size > 0 && this.#stream.hasOrderedProgress) this.#stream.sendProgressRequest();
+    if (this.#isPolling || this.#places.size === 0 || !this.#stream.hasOrderedProgress) return;
+    this.#isPolling = true;
+    this.#stream.sendProgressRequest();
   }
 }

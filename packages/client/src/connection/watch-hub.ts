@@ -61,7 +61,8 @@ export class WatchHub {
   #state: State = 'idle';
   /** Defined in the state `open`. */
   #stream: WatchStream | undefined;
-  #former: FormerStream | undefined;
+  /** The stream that each watch has left last. Its place there may have ended since. */
+  readonly #formers = new Map<Watch, FormerStream>();
   /** Defined in the state `backoff`. */
   #retryTimer: NodeJS.Timeout | undefined;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
@@ -99,6 +100,7 @@ export class WatchHub {
   requestProgress(): void {
     if (this.isEmpty) return;
     this.#progressRequester = 'application';
+    for (const [watch, former] of this.#formers) former.requestProgress(watch);
     if (this.#stream === undefined) this.#open();
     else if (this.#stream.rollbackChecks.running === 0) this.#stream.sendProgressRequest();
   }
@@ -113,8 +115,10 @@ export class WatchHub {
 
   close(): void {
     this.#transition('close');
-    for (const watch of this.#watches) watch.done = true;
-    this.#watches.clear();
+    for (const watch of this.#watches) {
+      watch.done = true;
+      this.#remove(watch);
+    }
     this.#drop();
   }
 
@@ -182,11 +186,15 @@ export class WatchHub {
     }
     // Keeps `#drop` from closing it.
     this.#stream = undefined;
-    this.#former?.close();
-    this.#former = new FormerStream(stream, {
+    const former = new FormerStream(stream, {
       deliver: (watch, response) => this.#deliver(watch, response),
       resume: (watch) => this.#stream && this.#resume(this.#stream, watch),
     });
+    for (const watch of stream.byId.values()) {
+      this.#formers.get(watch)?.release(watch);
+      this.#formers.set(watch, former);
+    }
+    if (stream.byId.size === 0) former.close();
     this.#replace(stream, error);
   }
 
@@ -227,7 +235,6 @@ export class WatchHub {
     if (this.isEmpty && this.#progressRequester === 'application') this.#progressRequester = undefined;
     this.#holdProcess();
     stream?.close();
-    if (this.isEmpty) this.#former?.close();
   }
 
   #holdProcess(): void {
@@ -270,7 +277,7 @@ export class WatchHub {
 
   #resume(stream: WatchStream, watch: Watch): void {
     watch.watchId = undefined;
-    if (this.#former?.serves(watch) === true) return;
+    if (this.#formers.get(watch)?.serves(watch) === true) return;
     if (watch.position === undefined) this.#creations.add(watch);
     else {
       stream.rollbackChecks.queue.push(watch);
@@ -336,9 +343,10 @@ export class WatchHub {
 
   #deliver(watch: Watch, response: WatchResponse): void {
     if (watch.done || (response.canceled && this.#reauthenticate(watch, response))) return;
-    if (response.compactRevision > 0 && this.#former?.canTakeBack(watch) === true) {
+    const former = response.compactRevision > 0 ? this.#formers.get(watch) : undefined;
+    if (former?.canTakeBack(watch) === true) {
       this.#unregister(watch);
-      this.#former.takeBack(watch);
+      former.takeBack(watch);
       return;
     }
     recordProgress(watch, response);
@@ -373,6 +381,8 @@ export class WatchHub {
   #remove(watch: Watch): void {
     this.#watches.delete(watch);
     this.#unregister(watch);
+    this.#formers.get(watch)?.release(watch);
+    this.#formers.delete(watch);
   }
 
   #unregister(watch: Watch): void {

@@ -157,6 +157,7 @@ export class FakeMember {
   /** A renewal of this lease ends its stream, as a missing permission does. */
   deniedLease: bigint | undefined;
   keepAliveStreams = 0;
+  progressRequests = 0;
   /** Ignores the client's watch IDs, and responds to the latest of several creations first, as Go etcd's gRPC proxy may. */
   reordersWatches = false;
   /** Watches of this key are refused. */
@@ -302,7 +303,7 @@ export class FakeMember {
     });
   }
 
-  #tokenFailure(call: UnaryCall): EtcdError | undefined {
+  #tokenFailure(call: Pick<UnaryCall, 'header'>): EtcdError | undefined {
     if (this.tokens === undefined) return undefined;
     const token = call.header('token');
     if (token === undefined) return errors.userEmpty;
@@ -341,13 +342,18 @@ export class FakeMember {
     stream.onCancel = () => store.streams.delete(stream);
     stream.onMessage = (message) => {
       const { createRequest, cancelRequest, progressRequest } = WatchRequest.decode(Buffer.from(message));
-      if (progressRequest !== undefined) send({ watchId: -1 });
+      if (progressRequest !== undefined) {
+        this.progressRequests++;
+        send({ watchId: -1 });
+      }
       if (cancelRequest !== undefined && watches.delete(cancelRequest.watchId)) {
         send({ watchId: cancelRequest.watchId, canceled: true });
       }
       if (createRequest === undefined) return;
-      if (`${createRequest.key}` === this.deniedWatchKey) {
-        send({ watchId: -1, created: true, canceled: true, cancelReason: errors.permissionDenied.message });
+      const isDenied = `${createRequest.key}` === this.deniedWatchKey;
+      const refusal = isDenied ? errors.permissionDenied : this.#tokenFailure(stream);
+      if (refusal !== undefined) {
+        send({ watchId: -1, created: true, canceled: true, cancelReason: refusal.message });
       } else if (this.reordersWatches) {
         const id = nextId++;
         delayed.push(() => create(createRequest, id));

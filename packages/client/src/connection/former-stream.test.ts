@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { errors } from '@quorate/base';
+import { until } from '@quorate/base/testing';
+import { WatchResponse } from '@quorate/proto';
+import { EtcdClient, type Watch } from '../index.ts';
+import { FakeMember } from '../testing/fake-member.ts';
+
+/** Idle watches of the key `a` on the first of three members. The others have compacted past them. */
+async function setUp(t: TestContext, { count = 1, hasAuth = false } = {}) {
+  const members = [new FakeMember(), new FakeMember(), new FakeMember()] as const;
+  const [first, ...others] = members;
+  const tokens = hasAuth ? new Set<string>() : undefined;
+  for (const member of members) await Object.assign(member, { version: '3.7.0', tokens }).start();
+  const client = new EtcdClient({
+    endpoints: members.map(({ endpoint }) => endpoint),
+    healthCheckIntervalMs: 20,
+    ...(hasAuth && { username: 'root', password: 'secret' }),
+  });
+  t.after(() => {
+    client.close();
+    for (const member of members) member.stop();
+  });
+  const responses: WatchResponse[] = [];
+  const onResponse = (response: WatchResponse): void => void responses.push(response);
+  const watches = Array.from({ length: count }, () =>
+    client.watch({ key: Buffer.from('a') }, { onResponse }),
+  );
+  await until(() => first.progressRequests > 0 && watches.every(({ created }) => created));
+  for (const { store } of others) Object.assign(store, { revision: 50, compacted: 50 });
+  const watch = watches[0] as Watch;
+  const values = (): string[] => responses.flatMap(({ events }) => events.map(({ kv }) => `${kv?.value}`));
+  const put = (value: string): void => first.store.put(Buffer.from('a'), Buffer.from(value));
+  /** Resolves once another member has refused the watches, and the client has had time to see that. */
+  const leaveFirst = async (): Promise<void> => {
+    first.loseLeader();
+    await until(() => others.some(({ calls }) => (calls.get('Range') ?? 0) >= count));
+    for (let roundTrips = 0; roundTrips < 10; roundTrips++) await client.kv.get('b');
+    await until(() => watches.every(({ stale, done }) => stale || done));
+  };
+  return { first, others, tokens, client, watch, responses, values, put, leaveFirst };
+}
+
+test('a compacted watch returns to its member also if its token has expired', async (t) => {
+  const { tokens, watch, values, put, leaveFirst } = await setUp(t, { hasAuth: true });
+  tokens?.clear();
+  await leaveFirst();
+  put('1');
+  await until(() => values().length > 0 || watch.done);
+  assert.deepEqual(values(), ['1'], watch.error?.message);
+});
+
+test('a returned watch stays with its member when the client leaves a second one', async (t) => {
+  const { others, client, watch, values, put, leaveFirst } = await setUp(t);
+  await leaveFirst();
+  const [second, third] = others[0].store.streams.size > 0 ? others : [others[1], others[0]];
+  second.loseLeader();
+  await until(() => third.store.streams.size > 0 || watch.done);
+  for (let roundTrips = 0; roundTrips < 10; roundTrips++) await client.kv.get('b');
+  put('1');
+  await until(() => values().length > 0 || watch.done);
+  assert.deepEqual(values(), ['1'], watch.error?.message);
+});
+
+test('a returned watch gets the progress that the application requests', async (t) => {
+  const { client, responses, leaveFirst } = await setUp(t);
+  await leaveFirst();
+  client.requestProgress();
+  await until(() => responses.length > 0);
+  assert.deepEqual([responses[0]?.header?.revision, responses[0]?.canceled], [1, false]);
+});
+
+test('watches that return together share their progress requests, because each response costs a pass over all', async (t) => {
+  const { first, leaveFirst } = await setUp(t, { count: 640 });
+  await leaveFirst();
+  assert.ok(first.progressRequests < 160, `${first.progressRequests} requests`);
+});
+
+test('a watch that is refused elsewhere does not collect the events of its former member without limit', async (t) => {
+  const { first, others, watch, put } = await setUp(t);
+  const [stream] = first.store.streams.keys();
+  first.loseLeader();
+  // The client may come back to the first member with another stream.
+  for (const member of [first, ...others]) member.streamFailure = errors.stopped;
+  await until(() => watch.stale && others.some(({ calls }) => calls.has('Range')));
+  for (let megabytes = 0; megabytes < 8; megabytes++) put('x'.repeat(2 ** 20));
+  await until(() => !first.store.streams.has(stream!));
+});
+
+test('a returned watch that its member cancels for its token runs on one stream afterwards', async (t) => {
+  const { first, others, client, watch, values, leaveFirst } = await setUp(t, { hasAuth: true });
+  client.watch({ key: Buffer.from('b'), startRevision: 100 }, { onResponse: () => {} });
+  await until(() => [...first.store.streams.values()][0]?.size === 2);
+  await leaveFirst();
+  for (const { store } of others) store.compacted = 0;
+  for (const [stream, watches] of first.store.streams) {
+    const [watchId = 0] = watches.keys();
+    watches.delete(watchId);
+    const cancelReason = errors.invalidAuthToken.message;
+    stream.send(WatchResponse.encode(WatchResponse.create({ watchId, canceled: true, cancelReason })));
+  }
+  await until(() => !watch.stale);
+  for (const value of ['1', '2']) {
+    await client.kv.put('a', value);
+    const polls = first.progressRequests;
+    await until(() => first.progressRequests > polls);
+  }
+  assert.deepEqual(values(), ['1', '2']);
+  const running = others.flatMap(({ store }) =>
+    [...store.streams.values()].flatMap((one) => [...one.values()]),
+  );
+  assert.equal(running.filter(({ key }) => `${key}` === 'a').length, 1);
+});
+
+test('the stream on the former member ends with its last watch, and with the client', async (t) => {
+  for (const end of ['cancel', 'close']) {
+    const { first, client, watch, leaveFirst } = await setUp(t);
+    await leaveFirst();
+    const polls = first.progressRequests;
+    if (end === 'cancel') watch.cancel();
+    else client.close();
+    await until(() => first.store.streams.size === 0);
+    assert.ok(first.progressRequests <= polls + 1);
+  }
+});
+
+test('a returned watch gets the events that its member has sent in its absence', async (t) => {
+  const { first, others, watch, values, put } = await setUp(t);
+  const held: (() => void)[] = [];
+  for (const member of others) member.held = held;
+  first.loseLeader();
+  await until(() => others.some(({ store }) => store.streams.size > 0));
+  put('1');
+  const polls = first.progressRequests;
+  await until(() => first.progressRequests > polls);
+  for (const member of others) member.held = undefined;
+  for (const call of held) call();
+  await until(() => values().length > 0 || watch.done);
+  assert.deepEqual(values(), ['1'], watch.error?.message);
+});
+
+test('a watch that has advanced elsewhere does not return, because it would repeat events', async (t) => {
+  const { first, others, watch, values, put } = await setUp(t);
+  for (const { store } of others) Object.assign(store, { revision: 1, compacted: 0 });
+  first.loseLeader();
+  await until(() => others.some(({ store }) => [...store.streams.values()][0]?.size === 1));
+  put('1');
+  for (const { store } of others) store.put(Buffer.from('a'), Buffer.from('1'));
+  await until(() => values().length > 0);
+  for (const member of others) {
+    Object.assign(member.store, { revision: 50, compacted: 50 });
+    member.breakStreams();
+  }
+  await until(() => watch.done || values().length > 1);
+  assert.deepEqual(values(), ['1']);
+});
