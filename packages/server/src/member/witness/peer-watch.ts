@@ -18,6 +18,8 @@ export class PeerWatch {
   #isSick = false;
   /** For how long the peer has acknowledged nothing new, although this leader has stored more. */
   #stalledTicks = 0;
+  /** For how long this member's own syncs have been fast. */
+  #fastTicks = 0;
   /** The end of the log when this round of catching up began (Raft thesis, 4.2.1). */
   #round = { index: Number.POSITIVE_INFINITY, ticks: 0, earlierTicks: 0 };
 
@@ -54,11 +56,18 @@ export class PeerWatch {
     return this.#exceeds(this.#driver.stalledMs(clock.nowMs()) / settings.heartbeatIntervalMs, 1);
   }
 
-  /** Whether this member's syncs show that a stall of its peer is not one of both disks. */
+  /**
+   * Whether this member's syncs show that a stall of its peer is not one of both disks. They must have been fast for as long as a
+   * stall takes to be reported, because two disks that hang together do not recover at the same moment.
+   */
   get isOwnDiskFast(): boolean {
+    return !this.#isOwnSyncSlow && this.#fastTicks >= electionTicks(this.#context.settings);
+  }
+
+  get #isOwnSyncSlow(): boolean {
     const { clock, settings } = this.#context;
     const syncMs = Math.max(this.#driver.usualSyncMs, this.#driver.stalledMs(clock.nowMs()));
-    return syncMs < LEADER_CHOICE.slowSync * settings.electionTimeoutMs;
+    return syncMs >= LEADER_CHOICE.slowSync * settings.electionTimeoutMs;
   }
 
   /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */
@@ -75,6 +84,7 @@ export class PeerWatch {
     const { node } = this.#context;
     this.#peer = peer;
     this.#isSick = isSick;
+    this.#fastTicks = this.#isOwnSyncSlow ? 0 : this.#fastTicks + 1;
     const { acknowledged } = this;
     const isStalled = node.isLeader && acknowledged === this.#acknowledged && acknowledged < node.log.durable;
     this.#acknowledged = acknowledged;

@@ -83,6 +83,28 @@ for (const victim of ['first', 'second'] as const) {
     }));
 }
 
+for (const [firstMs, secondMs] of [
+  [1300, 1300],
+  [1650, 1500],
+  [1900, 2300],
+  [4000, 4000],
+] as const) {
+  test(`neither member goes on alone after their disks have hung together, for ${firstMs} and ${secondMs} ms`, () =>
+    runPair({}, async ({ first, second, scenario, witness }) => {
+      const { term } = scenario;
+      for (let round = 0; round < 3; round++) {
+        first.hungUntilMs = scenario.nowMs + firstMs;
+        second.hungUntilMs = scenario.nowMs + secondMs;
+        for (let left = 150; left > 0; left--) {
+          void scenario.request(first, 'write');
+          await scenario.sleep(53);
+          assert.equal(witness.record?.holder, undefined);
+        }
+      }
+      assert.equal(scenario.term, term);
+    }));
+}
+
 for (const syncMs of [1300, 1800]) {
   test(`neither member goes on alone if both disks suddenly take ${syncMs} ms to sync`, () =>
     runPair({}, async ({ first, second, scenario, witness }) => {
