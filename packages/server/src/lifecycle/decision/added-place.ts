@@ -43,13 +43,14 @@ export function takeAddedPlace(seen: Observation, others: readonly Peer[]): Deci
   if (running[0] === undefined) return withoutPeers(seen, others);
   // A URL that is spelled differently counts if it leads to this process.
   const here = seen.peers.flatMap((peer) => (isSelf(seen, peer) ? peer.urls : []));
+  const found = running.flatMap((via) =>
+    via.standing.members.filter(({ peerURLs }) => sharesUrl(peerURLs, here)).map((place) => ({ via, place })),
+  );
+  if (found.some(({ place }) => hasStarted(place)))
+    coverageMark('a peer lists a joining member as started before');
   // A lagging peer may still list a removed member at the same URL.
   const removed = running.flatMap(({ standing }) => standing.removed ?? []);
-  const listings = running.flatMap((via) =>
-    via.standing.members
-      .filter(({ id, peerURLs }) => sharesUrl(peerURLs, here) && !removed.includes(id))
-      .map((place) => ({ via, place })),
-  );
+  const listings = found.filter(({ place }) => !removed.includes(place.id));
   const started = listings.filter(({ place }) => hasStarted(place));
   const unused = listings.find(({ place }) => !started.some((one) => one.place.id === place.id));
   const listing = unused ?? started[0];
@@ -138,7 +139,6 @@ function unconfirmed(
   place: ClusterMember,
   running: readonly RunningPeer[],
 ): Decision | undefined {
-  coverageMark('a peer lists a joining member as started before');
   const voters = via.standing.members.filter(({ id, isLearner }) => id !== place.id && !isLearner);
   const confirming = voters.filter((voter) =>
     running.some(
