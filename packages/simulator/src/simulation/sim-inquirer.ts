@@ -1,4 +1,5 @@
-// How a machine that is to join finds its place: the product's search, with peers that respond over the simulated network.
+// How an empty machine without a supervisor finds its place. One that joins runs the product's search over the simulated network.
+import { sleep } from '@quorate/base';
 import type { MemberLogger } from '@quorate/server';
 import {
   findPlace,
@@ -29,20 +30,22 @@ export interface InquirerWorld {
 const QUESTION = -1;
 const STANDING_TIMEOUT_MS = 2000;
 
-/** What a survey would find for a founder whose peers are all empty. */
-export function founderOrigin({ name, initialCluster, initialClusterToken }: ServerConfig): MemberOrigin {
-  return foundingOrigin(foundCluster(parseInitialCluster(initialCluster), initialClusterToken, name));
-}
+/** A founder's survey takes this long, and finds its peers empty. */
+const FOUNDING_MS = 1000;
 
 /** @param blank the failure of the start that has found no log entries */
-export function findAddedPlace(
+export async function findSimPlace(
   world: InquirerWorld,
   node: SimNode,
-  { name, initialCluster }: ServerConfig,
+  { name, initialCluster, initialClusterToken, initialClusterState }: ServerConfig,
   blank: UnusableData,
   logger: MemberLogger,
 ): Promise<MemberOrigin | undefined> {
   const listed = parseInitialCluster(initialCluster);
+  if (initialClusterState === 'new') {
+    if (listed.size > 1) await sleep(node.clock, FOUNDING_MS);
+    return foundingOrigin(foundCluster(listed, initialClusterToken, name));
+  }
   const others = [...listed].flatMap(([other, urls]) => (other === name ? [] : [urls]));
   const network: HealNetwork = {
     seeds: async () => ({ ownUrls: listed.get(name) ?? [node.url], others, plan: 'it was added' }),

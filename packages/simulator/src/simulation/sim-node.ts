@@ -46,7 +46,7 @@ import type { RevisionLog } from './revision-log.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
 import { SimClock } from './sim-clock.ts';
-import { findAddedPlace, founderOrigin, type InquirerWorld } from './sim-inquirer.ts';
+import { findSimPlace, type InquirerWorld } from './sim-inquirer.ts';
 import { type AskStanding, simPlatform } from './sim-platform.ts';
 import type { SimWitness } from './sim-witness.ts';
 import { keepFigures } from './store-figures.ts';
@@ -294,14 +294,13 @@ export class SimNode {
         this.#world.unsettled();
       },
     };
-    // Without a supervisor, a founder's place is given.
-    let origin = config.origin ?? (joining === undefined ? founderOrigin(config) : RESTART);
+    let origin = config.origin ?? RESTART;
     const failed = (error: unknown): void => {
       if (!current() || this.disk.crashed) return;
       const isBlank = error instanceof UnusableData && error.trouble === 'blank';
       if (!isBlank || supervision !== undefined) this.#end(error);
       else
-        findAddedPlace(this.#world, this, config, error, logger).then((found = RESTART) => {
+        findSimPlace(this.#world, this, config, error, logger).then((found = RESTART) => {
           origin = found;
           if (current() && !this.disk.crashed) open(undefined);
         }, failed);
