@@ -43,11 +43,13 @@ function judgeIdentity(seen: OpenedData): Verdict | undefined {
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || sharesUrl(own.peerURLs, seen.configured.flat());
   const isCopy = mayReplace ? namesOther || (isRenamed && hasCompany) : namesOther && isRenamed;
+  // A learner that has never started cannot say where this member belongs.
+  const canAsk = members.some((member) => member !== own && (!member.isLearner || hasStarted(member)));
   // --self-heal has its own evidence for a move; see ../join/follow-move.ts.
   const isSuspect =
     directory === 'copy' ||
     (directory === 'original' && isRenamed) ||
-    (directory === 'unknown' && !mayReplace);
+    (directory === 'unknown' && !mayReplace && canAsk);
   const isRelocated = isSuspect && members.length > 1;
   if (!(isCopy || isRelocated) || seen.isAtListedAddress === true) return undefined;
   if (seen.isAtListedAddress === undefined) return { action: 'resolve', listed: own.peerURLs };

@@ -11,6 +11,7 @@ test('a peer that exits between two ticks no longer counts as caught up', () => 
       log: { last: 5, durable: 5 },
       replication: () => [{ id: 2n, acknowledged: 5, isResponding: true }],
     },
+    clock: { nowMs: () => 0 },
     contact: { isGone: () => isGone },
     settings: { heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
   };
