@@ -35,6 +35,10 @@ export class AcceptedSockets {
     return this.#open.size;
   }
 
+  get isClosing(): boolean {
+    return this.#closing;
+  }
+
   /** Counts a socket until it closes; false if it was refused. */
   accept(socket: Socket): boolean {
     const { limits, probeReserve, onAccepted, onAllClosed } = this.#options;

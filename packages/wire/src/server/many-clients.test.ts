@@ -100,3 +100,23 @@ test('other work does not pause for connections whose handshakes would only wait
     assert.equal(accepted.mock.callCount(), MAX_EARLY_HANDSHAKES);
   }
 });
+
+test('a handshake that the server cuts by stopping is not blamed on the client', async () => {
+  for (const stop of ['close', 'destroy'] as const) {
+    const errors: string[] = [];
+    const tls = { cert: TEST_CERTIFICATE, key: TEST_KEY };
+    const server = createServer({ tls, onConnectionError: (error) => errors.push(error.message) });
+    const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
+    // The relay withholds the server's reply, so the handshake stays open.
+    const upstream = connect(port, '127.0.0.1').on('error', () => undefined);
+    const relay = createTcpServer((socket) => socket.on('error', () => undefined).pipe(upstream));
+    await once(relay.listen(0, '127.0.0.1'), 'listening');
+    const client = connectTls({ port: (relay.address() as AddressInfo).port, host: '127.0.0.1' });
+    await once(upstream, 'data');
+    const cut = new Promise((resolve) => upstream.once('close', resolve));
+    await Promise.all([stop === 'close' ? server.closeGracefully(0) : server.destroy(), cut]);
+    client.destroy();
+    await new Promise((resolve) => relay.close(resolve));
+    assert.deepEqual(errors, []);
+  }
+});

@@ -19,7 +19,7 @@ export interface TlsListenerOptions {
 
 /** The TLS side of a listener: it does not listen itself, but is given sockets with the event 'connection'. */
 export function createTlsListener(options: TlsListenerOptions): TlsServer {
-  const { tls, served, limits, reportError } = options;
+  const { tls, served, limits, sockets, reportError } = options;
   const { refresh, verifyChain, verifyPeer, ...rest } = tls;
   const check: ServerTlsOptions['verifyPeer'] = (socket) => {
     const distrust = verifyChain?.(socket);
@@ -57,10 +57,12 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
       error.code === 'ECONNRESET'
         ? "EOF (the client closed the connection during the handshake; it may not trust this server's certificate)"
         : describeTlsError(error);
-    reportError(
-      new RejectedHandshake(cause, { cause: error }),
-      socket.remoteAddress ?? addresses.get(socket) ?? '',
-    );
+    // A server that stops cuts handshakes itself.
+    if (!sockets.isClosing)
+      reportError(
+        new RejectedHandshake(cause, { cause: error }),
+        socket.remoteAddress ?? addresses.get(socket) ?? '',
+      );
     socket.destroy();
   });
   return server;
