@@ -9,7 +9,7 @@ export type StartSettings = Pick<ServerConfig, 'origin'>;
 
 export interface Learner {
   /** Read it again after each wait, because installing a snapshot replaces the member. */
-  readonly member: Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'isLearner'>;
+  readonly member: Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'isLearner' | 'witnessStatus'>;
   /** Whether that member has connected to this one's peer URL. */
   wasDialledBy(id: bigint): boolean;
 }

@@ -159,6 +159,15 @@ test('a member does not take its ID from a lagging peer that lists a removed mem
   );
 });
 
+test('a member that lost its data is not told to remove itself from a cluster without a quorum', async (t) => {
+  const { found, respond } = setUp(t);
+  respond(listing([...others, started], { hasQuorum: false }));
+  await assert.rejects(
+    found(),
+    /has no quorum.*etcdutl recover.*Only once it has a quorum, replace this one/,
+  );
+});
+
 test('a member that lost its data may rejoin under its ID if a majority of the others confirms it', async (t) => {
   const { found, respond, logged } = setUp(t);
   respond(listing([...others, started]), listing([...others, started]));

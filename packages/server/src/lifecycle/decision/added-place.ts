@@ -12,6 +12,7 @@ import {
   SERVER_VERSION,
   type Version,
 } from '../../state/membership/version.ts';
+import { lostDataLead } from './lost-data.ts';
 import {
   AGAIN,
   type Decision,
@@ -55,7 +56,7 @@ export function takeAddedPlace(seen: Observation, others: readonly Peer[]): Deci
   const unused = listings.find(({ place }) => !started.some((one) => one.place.id === place.id));
   const listing = unused ?? started[0];
   if (listing === undefined) return unlisted(seen, running[0]);
-  const refusal = unused === undefined ? unconfirmed(listing.via, listing.place, running) : undefined;
+  const refusal = unused === undefined ? unconfirmed(seen, listing.via, listing.place, running) : undefined;
   return refusal ?? incompatible(seen, running) ?? { action: 'take place', ...listing };
 }
 
@@ -135,6 +136,7 @@ function unlisted(seen: Observation, { standing: { members } }: RunningPeer): De
  * the other voters must be among the configured peers, and list it.
  */
 function unconfirmed(
+  seen: Observation,
   via: RunningPeer,
   place: ClusterMember,
   running: readonly RunningPeer[],
@@ -151,7 +153,7 @@ function unconfirmed(
   const vote = voteAmong(voters.length);
   if (vote.isWonBy(confirming)) return undefined;
   return exit(
-    `member ${hex64(place.id)} has been started before, and only ${confirming} of the ${vote.needed} required peers confirmed its membership. ${replacementAdvice(place.id, 'If its data is lost, replace it')}`,
+    `member ${hex64(place.id)} has been started before, and only ${confirming} of the ${vote.needed} required peers confirmed its membership. ${replacementAdvice(place.id, lostDataLead(seen, via, running))}`,
   );
 }
 

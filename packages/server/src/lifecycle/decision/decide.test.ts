@@ -470,6 +470,16 @@ test('without --self-heal, an empty member takes only a place that has never bee
   );
 });
 
+test('a replacement that loses its data too is told to remove its own ID, not the founding one', () => {
+  const members = started.map((one) => (one.name === 'a' ? { ...one, id: 0xbeen } : one));
+  assert.match(outcome(seeing(member({ members }), silent, DEFAULTS)), /^exit.*member remove bee"/);
+  const added = members.map((one) => (one.name === 'a' ? { ...one, clientURLs: [] } : one));
+  assert.match(
+    outcome(seeing(member({ members: added }), silent, DEFAULTS)),
+    /^exit: member bee has been added at .* --initial-cluster-state existing$/,
+  );
+});
+
 test('a member whose data is gone is told to replace itself only through a quorum', () => {
   assert.match(
     outcome(seeing(member(), silent, DEFAULTS)),

@@ -15,6 +15,7 @@ import { hasStarted } from '../../datadir/evidence/authority.ts';
 import type { Step } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { type LastWrites, pointFor } from '../../datadir/evidence/unrecovered-writes.ts';
+import { abilityIn, votersOf } from '../working-voters.ts';
 
 export interface Peer {
   readonly urls: readonly string[];
@@ -170,4 +171,18 @@ export function settingAside(
 
 export function ownUrlsOf({ peers }: Observation): string[] {
   return peers.flatMap(({ role, urls }) => (role === 'own' ? urls : []));
+}
+
+/** The peers through which the membership can be changed. Those that need no credentials come first. */
+export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
+  const running = peers.filter(isRunning);
+  // A member that cannot write still confirms reads, so a read then no longer proves that a change can commit.
+  const trustsReads = running.every(({ standing }) => abilityIn(standing) !== 'failed');
+  const quorate = running.filter(
+    ({ standing }) =>
+      standing.hasQuorum !== false &&
+      ((standing.hasQuorum === true && trustsReads) || votersOf(standing, running).canCommit),
+  );
+  const accepting = quorate.filter(({ standing }) => standing.acceptsChanges);
+  return [...accepting, ...quorate.filter((peer) => !accepting.includes(peer))];
 }

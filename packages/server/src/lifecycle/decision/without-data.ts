@@ -12,12 +12,11 @@ import {
   sharesUrl,
 } from '../../datadir/evidence/authority.ts';
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
-import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
 import { duplicate, lostData, setUrlBack } from '../../state/membership/wrong-history.ts';
-import { abilityIn, votersOf } from '../working-voters.ts';
 import { addOwnPlace, takeAddedPlace } from './added-place.ts';
+import { formerIdentities, lostDataLead, noQuorum } from './lost-data.ts';
 import {
   AGAIN,
   type Decision,
@@ -32,12 +31,11 @@ import {
   recoveryOf,
   settingAside,
   wait,
+  withQuorum,
 } from './observation.ts';
 import { misplacement } from './trust.ts';
 import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
 
-/** The name of members that were given none. It identifies nobody. */
-const DEFAULT_NAME = 'default';
 export const UNRELATED =
   'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
 const SECOND_CLUSTER = 'To make a separate cluster from a copy, start it with --force-new-cluster instead';
@@ -131,21 +129,20 @@ function keepIdentity(seen: Observation, others: readonly Peer[], quorate: reado
   const knowing = running.find(({ standing }) =>
     standing.members.some((one) => one.id === id && hasStarted(one)),
   );
-  if (knowing !== undefined) {
-    const mount = 'Mount its volume if that is missing';
-    const lead =
-      withQuorum(running).length > 0
-        ? `${mount}; otherwise replace it`
-        : `${mount}. Its ${noQuorum(seen, knowing)}. Only once it has a quorum, replace this one`;
-    return { action: 'exit', reason: lostData(id, lead).message };
-  }
+  if (knowing !== undefined)
+    return { action: 'exit', reason: lostData(id, lostDataLead(seen, knowing, running)).message };
   // Without a quorum the list may be outdated, and empty members might outvote those that have the data.
   const via = quorate.find(({ standing }) => standing.clusterId === plan.clusterId);
   if (via !== undefined) {
     const place = ownIn(via);
     // It starts with an empty log. The founding entries would match those of a restored cluster, which would then send no snapshot.
     if (place !== undefined) return { action: 'take place', via, place };
-    const reason = `member ${hex64(id)} has been permanently removed from the cluster at ${via.urls}. ${JOIN_INSTEAD}`;
+    const successor = via.standing.members.find(({ peerURLs }) => sharesUrl(peerURLs, ownUrlsOf(seen)));
+    if (successor !== undefined && hasStarted(successor))
+      return { action: 'exit', reason: lostData(successor.id, lostDataLead(seen, via, running)).message };
+    const reason = successor
+      ? `member ${hex64(successor.id)} has been added at ${successor.peerURLs}. To take its place, start this member with --initial-cluster-state existing`
+      : `member ${hex64(id)} has been permanently removed from the cluster at ${via.urls}. ${JOIN_INSTEAD}`;
     return { action: 'exit', reason };
   }
   const established = running.find(({ standing }) => !isFounding(seen, standing));
@@ -181,20 +178,6 @@ function sortOut(seen: Observation, others: readonly Peer[]) {
       ),
   );
   return { eligible: lasting.filter((peer) => !strays.includes(peer)), stray: strays[0] };
-}
-
-/** The peers through which the membership can be changed. Those that need no credentials come first. */
-export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
-  const running = peers.filter(isRunning);
-  // A member that cannot write still confirms reads, so a read then no longer proves that a change can commit.
-  const trustsReads = running.every(({ standing }) => abilityIn(standing) !== 'failed');
-  const quorate = running.filter(
-    ({ standing }) =>
-      standing.hasQuorum !== false &&
-      ((standing.hasQuorum === true && trustsReads) || votersOf(standing, running).canCommit),
-  );
-  const accepting = quorate.filter(({ standing }) => standing.acceptsChanges);
-  return [...accepting, ...quorate.filter((peer) => !accepting.includes(peer))];
 }
 
 /**
@@ -349,15 +332,6 @@ function claimTo(seen: Observation, id: bigint, clusterId: bigint, asked: readon
   return { by: 'peer URL', leadsHere };
 }
 
-/** The members with this one's peer URL or, if it has moved, the only one with its name. */
-function formerIdentities(seen: Observation, members: readonly ClusterMember[]): ClusterMember[] {
-  const { name } = seen;
-  const atOwnUrl = members.filter(({ peerURLs }) => sharesUrl(peerURLs, ownUrlsOf(seen)));
-  if (atOwnUrl.length > 0) return atOwnUrl;
-  const namesakes = members.filter((member) => member.name === name);
-  return namesakes.length === 1 && name !== DEFAULT_NAME ? namesakes : [];
-}
-
 function found(seen: Observation, others: readonly Peer[]): Decision {
   const { plan, archive } = seen;
   if (typeof plan === 'string') return wait(`no peer has a cluster to join, and ${plan}`);
@@ -393,26 +367,6 @@ function isUnchanged({ urls, standing }: Peer, seen: Observation): boolean {
   const before = seen.previous.find((peer) => sharesUrl(peer.urls, urls))?.standing;
   if (standing.kind === 'waiting') return before?.kind === 'waiting' && before.token === standing.token;
   return before?.kind === 'member' && isFounding(seen, before);
-}
-
-function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
-  const problem = `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum`;
-  // A recovery needs a survivor's files, and stopping a member that runs without them may destroy the last copy.
-  const running = seen.peers
-    .filter(isRunning)
-    .filter((peer) => peer.standing.clusterId === standing.clusterId);
-  if (running.every((peer) => peer.standing.sickCauses?.includes('files-lost')))
-    return (
-      `${problem}, and its running members have lost their files. They may hold the last copy, so save a snapshot of each now, with "etcdctl snapshot save --consistency s". ` +
-      'Then start the other members; if their data is lost, restore the most up-to-date snapshot. "etcdctl doctor" compares the members'
-    );
-  const holder = formerIdentities(seen, standing.members).find(({ id }) => id === standing.waitsForHolder);
-  if (holder !== undefined && seen.unusable === undefined)
-    return `${problem}, and this member has no data. ${lostHolderAdvice(holder, `the member at ${urls}`)}`;
-  return (
-    `${problem}. Start its other members; ` +
-    'if their data is lost, run "etcdutl recover" on the most up-to-date survivor. Given a --data-dir for each, it compares them'
-  );
 }
 
 function notConfigured({ urls }: RunningPeer): string {

@@ -49,6 +49,7 @@ function setUp(
     reception: undefined as Reception | undefined,
     isConnected: false,
     isOpen: true,
+    witness: undefined as object | undefined,
     ending: new AbortController(),
   };
   const { members, standings, changes, ending } = world;
@@ -81,6 +82,7 @@ function setUp(
         memberId: world.memberId,
         clusterId: 9n,
         membership: { members: () => members, member: find },
+        witnessStatus: () => world.witness,
         isLearner: () => find(world.memberId)?.isLearner,
       };
     },
@@ -450,6 +452,23 @@ test('a member keeps asking whether it was removed until its attempt is over', a
       ending === 'none' ? ['removed', 4] : [undefined, 2],
     );
   }
+});
+
+test('a retired pair is not told that a restored minority leaves it in place', async (t) => {
+  const world = setUp(t);
+  world.writeData();
+  const attempt = await world.attempt();
+  attempt.settings.origin?.onOpened?.({ memberId: 1n, clusterId: 9n });
+  world.standings.set(
+    3,
+    standingOf([memberOf(3)], { history: { ...historyOf(2, HISTORY), kind: 'restored' } }),
+  );
+  world.isOpen = true;
+  await world.pass(START_WATCH_INTERVAL_MS);
+  assert.match(world.state.reason, /restored minority/);
+  world.witness = { problem: 'retired' };
+  await world.pass(START_WATCH_INTERVAL_MS);
+  assert.doesNotMatch(world.state.reason, /restored minority/);
 });
 
 test('a survivor keeps its data beside a restored minority that has grown, and gives way to a restored majority', async (t) => {

@@ -4,7 +4,7 @@ import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
 import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
-import { withQuorum } from '../decision/without-data.ts';
+import { withQuorum } from '../decision/observation.ts';
 import { asUnusable, expectWalDirectory, lacksStore, setAsideDirectories } from '../local-data.ts';
 import type { RouteParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';

@@ -41,6 +41,8 @@ export function watchStart(parts: RouteParts, { fail, instance }: AttemptContext
       return standing?.kind === 'member' && isRestoredMinority(standing, urls, own);
     });
     const grown = others[standings.findIndex((one) => one.kind === 'member' && isGrownMinority(one, own))];
+    // The witness has its own advice for a pair that the restore has retired.
+    if (instance()?.member.witnessStatus()?.problem === 'retired') return parts.state.advise(undefined);
     parts.state.advise(grown ? survivorAdvice(paths, own, grown) : stray && restoredMinorityAdvice(stray));
   };
   const lookLater = (identity: OpenedIdentity): void => {
