@@ -7,7 +7,6 @@ import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
   MemberStanding,
-  Roster,
   RosterChange,
   SilentStanding,
   Standing,
@@ -93,14 +92,12 @@ export function askStanding(
     kind: 'silent',
     reason: errors.map((error: NodeJS.ErrnoException) => error.message || error.code).join(', '),
     sign: signIn(errors),
-    roster: errors.find((error) => error instanceof NotReady && error.roster)?.roster,
+    roster: errors.find(({ roster }) => roster)?.roster,
   }));
 }
 
 /** A process has responded, but with an error instead of its `Standing`. */
-class NotReady extends Error {
-  roster: Roster | undefined;
-}
+class NotReady extends Error {}
 
 function signIn(errors: readonly NodeJS.ErrnoException[]): SilentStanding['sign'] {
   if (errors.some((error) => error instanceof NotReady)) return 'responded';
@@ -109,14 +106,14 @@ function signIn(errors: readonly NodeJS.ErrnoException[]): SilentStanding['sign'
 
 async function fetchStanding(client: PeerHttpClient, url: string, timeoutMs: number): Promise<Standing> {
   const reply = await client.fetch({ method: 'GET', url, path: HEAL_PATH, timeoutMs });
-  if (reply.status !== 200 && reply.status !== 404) {
-    const roster = await fetchMembers(client, url, timeoutMs).catch(() => undefined);
-    throw Object.assign(errorIn(reply), { roster });
-  }
   const standing =
     reply.status === 404
       ? await inferStanding(client, url, timeoutMs)
-      : parseStanding(fieldsOf(jsonOf(reply)));
+      : await Promise.try(() => parseStanding(fieldsOf(jsonOf(reply)))).catch(async (error: Error) => {
+          // A process that refuses the question, or whose response is unreadable, may still be a running member.
+          const roster = await fetchMembers(client, url, timeoutMs).catch(() => undefined);
+          throw Object.assign(error, { roster });
+        });
   // Go etcd and 0.10 have their version on another route.
   if (standing.kind !== 'member' || standing.clusterVersion !== undefined) return standing;
   return { ...standing, clusterVersion: await fetchClusterVersion(client, url, timeoutMs) };
