@@ -54,7 +54,9 @@ describe('etcd --join', { concurrency: 2 }, () => {
     );
     await run(joiner, [`--join=${first.peerURL}`], 'is a peer URL, but a client URL is needed');
     await run(joiner, [`--join=${joiner.clientURL}`], 'check that a member serves clients there');
-    await run(joiner, [flag, `--listen-client-urls=${first.clientURL}`], 'The learner was removed again');
+    await run(joiner, [flag, `--listen-client-urls=${first.clientURL}`], 'address already in use');
+    assert.deepEqual(await roles(first), ['m1']);
+    assert.ok(!first.log.includes(joiner.peerURL), 'no learner was added');
     const mistyped = `http://127.0.0.1:${await freePort()}`;
     await run(
       joiner,
