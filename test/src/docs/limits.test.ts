@@ -52,6 +52,7 @@ test('LIMITS.md states the limits that the code has', () => {
     'Time that a `RangeStream`': [mvcc.heldScanGraceMs],
     'Time to commit': [member.REQUEST_TIMEOUT_BASE_MS],
     'Writes or reads in the': [admission.maxQueuedRequests],
+    'Gateway requests that wait': [admission.maxWaitingCalls],
     'Watches per stream': [v3.maxWatchersPerStream],
     'Lease TTL': [lease.MAX_LEASE_TTL_SECONDS * 1000],
     'User or role name': [auth.MAX_NAME_BYTES],
