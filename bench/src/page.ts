@@ -1,7 +1,7 @@
 // Generates docs/reference/BENCHMARKS.md. Every figure in its plots and tables comes from the results.
 
 import { otherLosses } from './losses.ts';
-import { image, type Picture, pathOf } from './plots/picture.ts';
+import { image, type Picture } from './plots/picture.ts';
 import { ratioPlot } from './plots/ratios.ts';
 import { type Question, questions } from './questions.ts';
 import { summaryPlot } from './readme.ts';
@@ -34,7 +34,7 @@ by enough to reverse these rows. A busy host also wakes idle
 cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
 The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run fetches the Node.js
-of the download. Most sections take 3 to 30 minutes, \`incidents\` takes 50, \`histories\` 85, and \`huge-store\` longer.
+of the download. Most sections take 3 to 30 minutes, \`incidents\` takes 50, and \`histories\` 85. \`--help\` lists further sections, such as those for distant sites and a cold page cache.
 
 | Command, on Linux | Effect |
 |---|---|
@@ -54,11 +54,10 @@ function seriesOf({ figures }: Question, results: Results): Series[] {
 }
 
 function ratiosOf(question: Question, results: Results): Picture[] {
-  const { title, layout, plotted, ratios } = question;
+  const { title, layout, ratios } = question;
   if (ratios === 'none') return [];
-  const shown = seriesOf(question, results).filter(({ name }) => plotted?.test(name) ?? true);
-  const lines = shown.map((series) =>
-    layout === 'workloads' && plotted === undefined
+  const lines = seriesOf(question, results).map((series) =>
+    layout === 'workloads'
       ? { series, label: series.row, column: series.name }
       : { series, label: `${series.row}: ${series.name}` },
   );
@@ -83,14 +82,9 @@ function answer(question: Question, results: Results): string[] {
   const series = seriesOf(question, results);
   if (series.length === 0) return [];
   const ids = [...new Set(figures.map(([id]) => id))].filter((id) => id in results);
-  const linked = question.ratios === 'linked' ? ratiosOf(question, results).map(pathOf) : [];
-  const links = linked.map((path) => `[The table as a plot](${path})`);
-  const images = picturesOf(question, results)
-    .filter((picture) => !linked.includes(pathOf(picture)))
-    .map((picture) => image(picture));
+  const images = picturesOf(question, results).map((picture) => image(picture));
   const rows = layout === 'workloads' ? workloadTable(series) : figureTable(series);
-  const shown =
-    images.length === 0 ? [rows] : ['<details><summary>Table</summary>', rows, ...links, '</details>'];
+  const shown = images.length === 0 ? [rows] : ['<details><summary>Table</summary>', rows, '</details>'];
   return [`## ${title}`, ...images, `${text}\n${sources(ids, results)}`, ...shown];
 }
 

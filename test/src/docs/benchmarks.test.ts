@@ -70,7 +70,7 @@ test('a plot puts a loss on the left, whether it is a rate or a cost, and keeps 
   const cost = (quorate: number[], go: number[]): Series => ({ ...rate(quorate, go), unit: 'ms' });
   assert.deepEqual(advantageOf(cost([1, 2, 8], [4, 4, 4])), { low: 0.5, middle: 2, high: 4 });
   const rows = [cost([1], [0]), rate([1], [10]), cost([0], [0]), cost([1], [10]), cost([0], [1])];
-  const [picture] = pictures({ idle: run(...rows.map((one, at) => ({ ...one, row: `row ${at}` }))) });
+  const [picture] = pictures({ 'cold-start': run(...rows.map((one, at) => ({ ...one, row: `row ${at}` }))) });
   const dots = /aria-label="dot".*?<\/g>/s.exec(picture?.draw() ?? '')?.[0] ?? '';
   const positions = [...dots.matchAll(/<path [^>]*transform="translate\(([\d.]+)/g)].map(([, x]) =>
     Number(x),
