@@ -1,4 +1,4 @@
-# From the root of a checkout: docker build -f deploy/Dockerfile --build-arg VARIANT=slim -t quorate:0.10.0 .
+# From the root of a checkout: docker build -f deploy/Dockerfile --build-arg VARIANT=slim -t quorate:0.11.0 .
 # With --build-context archives=FOLDER, it takes the download from that folder instead of building it.
 ARG BASE=debian:bookworm-slim
 
@@ -12,7 +12,7 @@ COPY --from=build /usr/src/quorate/release/ /
 
 FROM $BASE AS unpack
 ARG VARIANT=full
-COPY --from=archives /quorate-v0.10.0-linux-*.tar.gz /archives/
+COPY --from=archives /quorate-v0.11.0-linux-*.tar.gz /archives/
 # /usr/local/bin is where etcd's image has the commands. The links are hard links, so that either path can be copied out.
 # In the slim variant all are one file, which `*` tells to choose the command by its name, and lib/ keeps only the addons.
 RUN mkdir -p /image/opt/quorate /image/usr/local/bin && cd /image/opt/quorate \

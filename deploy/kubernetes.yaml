@@ -129,7 +129,7 @@ spec:
       containers:
         - name: rollout
           # Build deploy/Dockerfile, push it to your registry and name it here.
-          image: "quorate:0.10.0"
+          image: "quorate:0.11.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -186,7 +186,7 @@ spec:
       containers:
         - name: quorate
           # Build deploy/Dockerfile, push it to your registry and name it here.
-          image: "quorate:0.10.0"
+          image: "quorate:0.11.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,7 +1,7 @@
 // Quorate's own version, and the API level that it offers in etcd's version scheme.
 
 /** The version of the package. */
-export const QUORATE_VERSION = '0.10.0';
+export const QUORATE_VERSION = '0.11.0';
 
 /** The etcd release whose API is offered, as in `/version` and `etcdctl version`. */
 export const API_LEVEL = '3.7.0';
