@@ -34,7 +34,7 @@ by enough to reverse these rows. A busy host also wakes idle
 cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
 The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run fetches the Node.js
-of the download. Most sections take 3 to 30 minutes, \`incidents\` takes 50, and \`histories\` 85. \`--help\` lists further sections, such as those for distant sites and a cold page cache.
+of the download. Most sections take 3 to 30 minutes, and \`incidents\` takes 50. \`--help\` lists further sections, such as those for distant sites, noisy neighbours and a store's history.
 
 | Command, on Linux | Effect |
 |---|---|

@@ -61,13 +61,6 @@ The second pair without the flag shows how far two equal pairs differ.`,
     ],
   },
   {
-    title: 'A noisy neighbour',
-    text: `A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
-the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise.`,
-    layout: 'workloads',
-    figures: [['noisy-neighbour', /: (p50|p99|failed requests|flood)$/]],
-  },
-  {
     title: 'The load of a large Kubernetes cluster',
     text: `A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
 pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
@@ -102,17 +95,7 @@ The section \`interfaces\` also times the other commands, WebSocket, the proxies
     title: 'Large stores',
     text: 'The stores have 4 KiB values. A new member is timed from its start until it has all keys. The page cache is not controlled.',
     layout: 'figures',
-    figures: [['large-store', /: new member$|^2\.0 GB: (restart|database.*|snapshot)$/]],
-  },
-  {
-    title: "A store's history",
-    text: `One client fills a member with live data of the given size. Six times, it then rewrites a part of that data and compacts. A history has
-values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bursts of larger values and a stalled snapshot download; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
-The longest commit is the upper bound of its histogram bucket.
-A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.`,
-    layout: 'workloads',
-    ratios: 'none',
-    figures: [['histories', /./]],
+    figures: [['large-store', /: new member$|^2\.0 GB: (load|restart|database.*|snapshot)$/]],
   },
   {
     title: 'Disk wear',
