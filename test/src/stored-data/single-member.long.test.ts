@@ -161,6 +161,19 @@ for (const release of recordedSince('0.1')) {
   });
 }
 
+for (const [release, format] of [
+  ['0.1', 1],
+  ['0.10', 2],
+] as const) {
+  test(`etcdutl convert rewrites a store of format ${format}, and says when there was nothing to convert`, async (t) => {
+    const files = new Unpacked(t, release);
+    const convert = () => run('etcdutl', ['convert', `--data-dir=${files.path('killed')}`]);
+    assert.equal((await convert()).trim(), `Converted the store from format ${format} to format 3`);
+    assert.equal((await convert()).trim(), 'Rewrote the store, which already had format 3');
+    await files.assertServes(await files.start('killed'), 'killed');
+  });
+}
+
 test('a restore by 0.6, which did not record whether it had v2 data, opens without its .snap file', async (t) => {
   const files = new Unpacked(t, '0.6');
   const folder = files.path('restored/member/snap');

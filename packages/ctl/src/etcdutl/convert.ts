@@ -16,7 +16,11 @@ export async function convert(invocation: Invocation): Promise<void> {
   const { storeDirectory, release } = holdMember(invocation);
   try {
     const previous = await convertStore(storeDirectory);
-    stdout.write(`Converted the store from format ${previous} to format ${format}\n`);
+    stdout.write(
+      previous === format
+        ? `Rewrote the store, which already had format ${format}\n`
+        : `Converted the store from format ${previous} to format ${format}\n`,
+    );
   } catch (error) {
     throw new ExitError(ExitCode.Error, `cannot convert ${storeDirectory}: ${(error as Error).message}`);
   } finally {
