@@ -25,7 +25,7 @@ export function planOf(recovery: QuorumRecovery): string[] {
     withoutFiles.length > 0
       ? `Warning: these members run without their files, and may hold the only copy of newer writes: ${withoutFiles.join(', ')}. ${SAVE_FIRST} If a snapshot has newer writes, restore it instead of recovering this member.`
       : '',
-    'Stop the other members first. If it finds a majority of them running, or one that has applied more, it refuses to start.',
+    'First stop the other members that still have their data. If it finds a majority of the members running with theirs, or one that has applied more, it refuses to start.',
     unchecked.length > 0
       ? `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates. If one runs without its files, save a snapshot of it before you stop it.`
       : '',
