@@ -30,9 +30,10 @@ export interface Reception {
 export interface HealNetwork {
   /**
    * @param isEmpty only a member without data registers with a discovery service, or asks the cluster of --join
+   * @param signal ends the wait for a discovery service
    * @throws Error (rejects), and is then called again; FatalError for a wrong configuration
    */
-  seeds(options?: { readonly isEmpty: boolean }): Promise<Seeds>;
+  seeds(options?: { readonly isEmpty: boolean; readonly signal: AbortSignal }): Promise<Seeds>;
   /** Never rejects. */
   ask(peerURLs: readonly string[], timeoutMs?: number): Promise<Standing>;
   /** Whether two lists of URLs resolve to the same addresses. Undefined for a network without host names. Never rejects. */

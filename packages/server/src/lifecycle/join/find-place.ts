@@ -140,7 +140,7 @@ class Search {
         signal.throwIfAborted();
         try {
           const listenMs = this.#parts.mayReplace ? LISTEN_MS : 0;
-          const seen = await this.#survey(this.#pacer.waitedMs - listeningSinceMs >= listenMs);
+          const seen = await this.#survey(this.#pacer.waitedMs - listeningSinceMs >= listenMs, signal);
           if (signal.aborted) continue;
           // Every decision assumes the files that the start has found.
           const files = newFiles();
@@ -155,7 +155,7 @@ class Search {
           if (error instanceof FatalError || error instanceof AssertionError) throw error;
           if (error instanceof DiskError)
             throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
-          await this.#pacer.wait((error as Error).message);
+          if (!signal.aborted) await this.#pacer.wait((error as Error).message);
         }
       }
     } finally {
@@ -167,7 +167,7 @@ class Search {
   async #foundAtOnce(signal: AbortSignal): Promise<MemberOrigin | undefined> {
     const { asksNobody, mayFound } = this.#parts;
     if (!asksNobody || !mayFound || this.#unusable !== undefined) return undefined;
-    const decision = await this.#survey(true).then(
+    const decision = await this.#survey(true, signal).then(
       (seen) => decide(seen),
       (error: unknown) => {
         if (error instanceof FatalError) throw error;
@@ -193,10 +193,10 @@ class Search {
   }
 
   /** Without --self-heal, as in etcd, a member with data ignores errors in its --initial-* flags, and an empty one gives up on a name. */
-  async #readSeeds(): Promise<Seeds> {
+  async #readSeeds(signal: AbortSignal): Promise<Seeds> {
     const { network, peerURLs, mayReplace } = this.#parts;
     try {
-      return await network.seeds({ isEmpty: this.#unusable === undefined });
+      return await network.seeds({ isEmpty: this.#unusable === undefined, signal });
     } catch (error) {
       if (mayReplace) throw error;
       const { message } = error as Error;
@@ -206,10 +206,10 @@ class Search {
     }
   }
 
-  async #survey(hasListened: boolean): Promise<Observation> {
+  async #survey(hasListened: boolean, signal: AbortSignal): Promise<Observation> {
     const { name, peerURLs, network, clock, mayReplace, mayFound } = this.#parts;
     const wasAdded = !mayReplace && !mayFound && this.#unusable === undefined;
-    const seeds = await this.#readSeeds();
+    const seeds = await this.#readSeeds(signal);
     this.#seeds = seeds;
     const previous = this.#peers;
     const targets: Omit<Peer, 'standing'>[] = [

@@ -42,13 +42,14 @@ export class RealHealNetwork implements HealNetwork {
     this.#joinClient = config.join && new JoinClient(config.join);
   }
 
-  async seeds({ isEmpty } = { isEmpty: false }): Promise<Seeds> {
+  async seeds(options?: Parameters<HealNetwork['seeds']>[0]): Promise<Seeds> {
     const { config, logger } = this.#parts;
-    if (!isEmpty) return readSeeds(config);
+    if (!options?.isEmpty) return readSeeds(config);
     if (this.#joinClient !== undefined) return joinSeeds(this.#joinClient, config.initialAdvertisePeerUrls);
     const discover = createDiscovery(config, {
       clock: systemClock,
       logger: logger.named('server/discovery'),
+      signal: options.signal,
       isBeingFounded: (cluster) => this.#isBeingFounded(cluster),
     });
     this.#discovered ??= await discover?.(

@@ -23,6 +23,8 @@ export interface DiscoveringMember {
 export interface DiscoveryParts {
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Ends the discovery, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal;
   /** See `JoinOptions.isAwaited`. */
   readonly isBeingFounded?: (cluster: DiscoveredCluster) => Promise<boolean>;
 }
@@ -51,7 +53,7 @@ async function discoverByRegistry(
   const value = initialClusterText(new Map([[name, peerURLs]]));
   let registry: Registry | undefined;
   try {
-    registry = openRegistry(discovery, parts.clock);
+    registry = openRegistry(discovery, parts);
     const isAwaited = async (initialCluster: string) =>
       (await parts.isBeingFounded?.({ initialCluster, initialClusterToken })) === true;
     const initialCluster = await joinRegistry(registry, { id, value }, { ...parts, resuming, isAwaited });
@@ -70,11 +72,11 @@ async function discoverByRegistry(
 /** @throws DiscoveryFailure */
 export function openRegistry(
   discovery: Extract<DiscoverySettings, { kind: 'v2' | 'v3' }>,
-  clock: Clock,
+  { clock, signal }: Pick<DiscoveryParts, 'clock' | 'signal'>,
 ): Registry {
   return discovery.kind === 'v2'
-    ? new V2Registry({ ...discovery, clock })
-    : new V3Registry({ ...discovery, tls: clientTls(discovery), secure: isSecure(discovery), clock });
+    ? new V2Registry({ ...discovery, clock, signal })
+    : new V3Registry({ ...discovery, tls: clientTls(discovery), secure: isSecure(discovery), clock, signal });
 }
 
 /** Logs advice for the operator, as etcd does. */

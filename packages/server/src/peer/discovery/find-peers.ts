@@ -31,7 +31,7 @@ export async function findPeerUrls(
     if (discovery.kind === 'none') return urlsOf(initialCluster);
     if (discovery.kind === 'srv')
       return await srvPeerUrls(discovery.domain, discovery.serviceName, parts.resolver);
-    const registry = openRegistry(discovery, parts.clock);
+    const registry = openRegistry(discovery, parts);
     return urlsOf(await observeRegistry(registry, parts).finally(() => registry.close()));
   } catch (cause) {
     throw new FatalError(`cannot find the cluster to proxy: ${(cause as Error).message}`, { cause });

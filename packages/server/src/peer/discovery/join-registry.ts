@@ -1,6 +1,6 @@
 // Joins a cluster through a v2 or v3 discovery registry. It checks that the cluster is not full, registers, and waits until the
 // number of registered members reaches the cluster size.
-import { Backoff, type Clock, sleep } from '@quorate/base';
+import { addAbortListener, Backoff, type Clock, removeAbortListener } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { DiscoveryFailure, RegistryUnavailable, reasons } from './failures.ts';
@@ -40,6 +40,8 @@ export interface Registry {
 export interface JoinOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Ends the retries. The registry must end its own requests. */
+  readonly signal?: AbortSignal;
   /** An earlier run of this member registered and then created its log. */
   readonly resuming: boolean;
   /**
@@ -152,19 +154,19 @@ class Joining {
     }
     const startedMs = clock.nowMs();
     await this.#registry.changed(look.position);
-    if (!hasNews && clock.nowMs() - startedMs < SHORTEST_WATCH_MS)
-      await sleep(this.#options.clock, SHORTEST_WATCH_MS);
+    if (!hasNews && clock.nowMs() - startedMs < SHORTEST_WATCH_MS) await this.#pause(SHORTEST_WATCH_MS);
     return undefined;
   }
 
   async #retried<T>(step: string, attempt: () => Promise<T>): Promise<T> {
-    const { logger } = this.#options;
+    const { logger, signal } = this.#options;
     for (;;) {
       try {
         const result = await attempt();
         this.#backoff.reset();
         return result;
       } catch (error) {
+        signal?.throwIfAborted();
         if (!(error instanceof RegistryUnavailable)) throw error;
         const backoffMs = this.#backoff.nextMs();
         logger.warn('a discovery request failed and will be retried', {
@@ -173,9 +175,23 @@ class Joining {
           error: error.message,
           backoff: `${backoffMs / 1000}s`,
         });
-        await sleep(this.#options.clock, backoffMs);
+        await this.#pause(backoffMs);
       }
     }
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    const { clock, signal } = this.#options;
+    signal?.throwIfAborted();
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        removeAbortListener(signal, end);
+        resolve();
+      };
+      const timer = clock.setTimer(delayMs, end);
+      addAbortListener(signal, end);
+    });
   }
 }
 

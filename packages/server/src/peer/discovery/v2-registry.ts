@@ -24,6 +24,8 @@ export interface V2RegistryOptions {
   /** `--discovery-proxy`. */
   readonly proxy: string;
   readonly clock: Clock;
+  /** Fails the requests in flight, and all later ones. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export class V2Registry implements Registry {
@@ -32,9 +34,9 @@ export class V2Registry implements Registry {
   readonly #transport: V2Transport;
 
   /** @throws DiscoveryFailure if the URL or the proxy is invalid */
-  constructor({ url, proxy, clock }: V2RegistryOptions) {
+  constructor({ url, proxy, clock, signal }: V2RegistryOptions) {
     this.#base = parseDiscoveryUrl(url);
-    this.#transport = new V2Transport(parseProxyUrl(proxy), clock);
+    this.#transport = new V2Transport(parseProxyUrl(proxy), clock, signal);
     this.address = `${this.#base.origin}${this.#base.pathname}`;
   }
 

@@ -53,10 +53,12 @@ function addressOf(url: URL): { readonly host: string; readonly port: number } {
 export class V2Transport {
   readonly #proxy: URL | undefined;
   readonly #clock: Clock;
+  readonly #signals: readonly AbortSignal[];
 
-  constructor(proxy: URL | undefined, clock: Clock) {
+  constructor(proxy: URL | undefined, clock: Clock, signal?: AbortSignal) {
     this.#proxy = proxy;
     this.#clock = clock;
+    this.#signals = signal ? [signal] : [];
   }
 
   /** @throws RegistryUnavailable (rejects) if the connection fails, the response is incomplete, or the status is 5xx */
@@ -79,7 +81,7 @@ export class V2Transport {
     const timeout = new AbortController();
     const timer = this.#clock.setTimer(timeoutMs, () => timeout.abort());
     try {
-      return await sendOnce(request, this.#proxy, timeout.signal);
+      return await sendOnce(request, this.#proxy, AbortSignal.any([timeout.signal, ...this.#signals]));
     } catch (error) {
       if (!timeout.signal.aborted) throw error;
       throw new RequestTimeout(`${url.host} did not respond within ${timeoutMs / 1000} s`);

@@ -1,6 +1,6 @@
 // The v3 calls of a member that is still looking for its cluster: discovery, --join and --self-heal. It dials and logs in
 // with the client's code, but has another retry policy: a call tries each endpoint once and reports every failure.
-import { type Clock, errors, GrpcCode } from '@quorate/base';
+import { addAbortListener, type Clock, errors, GrpcCode, removeAbortListener } from '@quorate/base';
 import { type Endpoint, EndpointError, parseEndpoint } from '@quorate/client/endpoint';
 import { type ChannelSettings, logIn, openChannel } from '@quorate/client/internal';
 import type { MethodInfo } from '@quorate/proto';
@@ -27,6 +27,8 @@ export interface V3ClientOptions extends ChannelSettings {
   readonly user: string;
   readonly password: string;
   readonly clock: Clock;
+  /** Fails the calls in flight, and all later ones. */
+  readonly signal?: AbortSignal | undefined;
   /** Default: over the network. */
   readonly connect?: (target: Target, options: ConnectOptions) => V3Channel;
 }
@@ -56,6 +58,7 @@ export class V3Client {
   constructor(options: V3ClientOptions) {
     this.#options = options;
     this.#endpoints = options.endpoints.map(parseStrictEndpoint);
+    addAbortListener(options.signal, () => this.#drop());
   }
 
   /** @throws RegistryUnavailable or DiscoveryFailure (rejects) */
@@ -105,7 +108,8 @@ export class V3Client {
     if (this.#connection !== undefined && this.#connection.channel.state === 'ready') return this.#connection;
     this.#drop();
     const settings = this.#options;
-    const { user, password, requestTimeoutMs: timeoutMs } = settings;
+    const { user, password, signal, requestTimeoutMs: timeoutMs } = settings;
+    signal?.throwIfAborted();
     const channel = openChannel(
       settings.connect ?? connectGrpc,
       this.#endpoints[this.#next] as Endpoint,
@@ -116,6 +120,8 @@ export class V3Client {
         maxReceiveBytes: MAX_ANSWER_BYTES,
       },
     );
+    const cancel = (): void => channel.close({ force: true });
+    addAbortListener(signal, cancel);
     try {
       await channel.ready();
       const token =
@@ -128,8 +134,10 @@ export class V3Client {
       };
       return this.#connection;
     } catch (error) {
-      channel.close({ force: true });
+      cancel();
       throw error;
+    } finally {
+      removeAbortListener(signal, cancel);
     }
   }
 }
