@@ -56,7 +56,7 @@ function isAllQuorate(facts: ClusterFacts): boolean {
   return responding(facts).length > 0 && responding(facts).every(isQuorate);
 }
 
-/** A member that is down cannot be asked, so assume that it has the same flags as the others, as is usual. */
+/** Says nothing about a member that is down, whose flags may differ. */
 function allHealThemselves(facts: ClusterFacts): boolean {
   return isAllQuorate(facts) && responding(facts).every((member) => settingsOf(member).healsItself);
 }
@@ -79,7 +79,7 @@ function downAdvice(facts: ClusterFacts, member: MemberFacts): string {
   // Without a quorum, it can be neither replaced nor removed.
   if (toleranceOf(facts).tone === 'bad') return start;
   const lostDisk = allHealThemselves(facts)
-    ? ' If its disk is lost, start it with an empty one, and it rejoins by itself.'
+    ? ' If its disk is lost, start it with an empty one and --self-heal, and it rejoins by itself.'
     : ' If it runs Quorate and its disk is lost, add --self-heal to its flags.';
   const removal = atCluster(facts, ['member', 'remove', id]);
   return `${start}${isAllQuorate(facts) ? lostDisk : ''}${learnerPlaceAdvice(facts, member)} Only if it will not return, remove it with: ${removal}`;
@@ -342,11 +342,10 @@ function recoveryAdvice(facts: ClusterFacts): string {
     return "If their disks are lost, add the survivors' HTTP or metrics URLs to --endpoints, and doctor says how to recover.";
   const onlyIf = 'Only if their disks are lost, stop the survivors and';
   if (!isAllQuorate(facts)) return `${onlyIf} ${forceStep(facts)}`;
-  const others = allHealThemselves(facts) ? 'the others' : 'the others with --self-heal';
   const loss = pairOf(facts)
     ? ' A recovery gives up any writes that the other member has acknowledged alone.'
     : '';
-  return `${onlyIf} ${recoverStep(facts)} Then start the recovered member, and ${others}. Their --initial-cluster must name it.${loss}`;
+  return `${onlyIf} ${recoverStep(facts)} Then start the recovered member, and the others with --self-heal. Their --initial-cluster must name it.${loss}`;
 }
 
 /** One finding for the outage and the absent members that cause it. */

@@ -100,8 +100,10 @@ test('the advice for lost members fits the cluster, and its command changes noth
   assert.match(advice(QUORATE, 1), /add --self-heal.* etcdctl --endpoints http:\/\/a member remove c$/);
   assert.match(advice(QUORATE, 2), /etcdutl recover.*--self-heal/);
   assert.match(advice({}, 2), /--force-new-cluster/);
-  for (const text of [advice({}, 1), advice(healing, 1), advice(healing, 2)])
-    assert.doesNotMatch(text, /--self-heal/);
+  assert.doesNotMatch(advice({}, 1), /--self-heal/);
+  // The flags of a member that is down are unknown, whatever those of the others are.
+  assert.match(advice(healing, 1), /empty one and --self-heal, and it rejoins by itself/);
+  assert.match(advice(healing, 2), /the others with --self-heal/);
 });
 
 test('a member counts only if it works, and its fault is told from the others', () => {
