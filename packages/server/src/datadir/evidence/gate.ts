@@ -105,7 +105,7 @@ export function objectionTo(step: Step): string | undefined {
     }
     case 'run a copy':
       if (step.leadsHere) return undefined;
-      return `this data directory is a copy of that of member ${hex64(step.id)}, which has another peer URL and may only be restarting`;
+      return `the cluster lists member ${hex64(step.id)} at another peer URL, so this data directory may be a copy, and its original may only be restarting`;
     case 'discard an unfinished join':
       return step.isListed ? 'the cluster still lists this member' : undefined;
     case 'resync':

@@ -9,7 +9,7 @@ import { clearAdvice } from '../../datadir/record.ts';
 import { FORCE_ATTEMPT_MS, FORCE_ATTEMPTS } from '../limits.ts';
 import { judgeFirstStart } from './first-start.ts';
 import { runningMajority } from './running-majority.ts';
-import { type OpenedData, type StoppedData, urlsOf, type Verdict } from './stored-data.ts';
+import { type OpenedData, type StoppedData, unasked, urlsOf, type Verdict } from './stored-data.ts';
 
 const START: Verdict = { action: 'start' };
 
@@ -43,18 +43,20 @@ function judgeIdentity(seen: OpenedData): Verdict | undefined {
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || sharesUrl(own.peerURLs, seen.configured.flat());
   const isCopy = mayReplace ? namesOther || (isRenamed && hasCompany) : namesOther && isRenamed;
-  // A learner that has never started cannot say where this member belongs.
-  const canAsk = members.some((member) => member !== own && (!member.isLearner || hasStarted(member)));
   // --self-heal has its own evidence for a move; see ../join/follow-move.ts.
   const isSuspect =
     directory === 'copy' ||
     (directory === 'original' && isRenamed) ||
-    (directory === 'unknown' && !mayReplace && canAsk);
+    (directory === 'unknown' && !mayReplace);
   const isRelocated = isSuspect && members.length > 1;
   if (!(isCopy || isRelocated) || seen.isAtListedAddress === true) return undefined;
   if (seen.isAtListedAddress === undefined) return { action: 'resolve', listed: own.peerURLs };
   const { dataDir } = seen.paths;
   if (!isCopy) {
+    // No quorum could record the move of a sole voter whose learners have never run, so only a response holds it back.
+    const isAlone = members.every((member) => member === own || (member.isLearner && !hasStarted(member)));
+    if (directory === 'unknown' && isAlone && runningAt(seen, urlsOf(members)) === undefined)
+      return unasked(seen.responses, urlsOf(members));
     const reason = `${dataDir} ${directory === 'copy' ? 'is' : 'may be'} a copy of the data of member ${hex64(memberId)} at ${own.peerURLs}, but this process is at ${peerURLs}`;
     return { action: 'refuse', error: new RelocatedData(own, reason, members) };
   }
@@ -64,12 +66,17 @@ function judgeIdentity(seen: OpenedData): Verdict | undefined {
   return { action: 'refuse', error: new UnusableData('copied', reason) };
 }
 
+/** The first of the URLs at which a member of this cluster has responded. */
+function runningAt({ clusterId, responses }: OpenedData, urls: readonly string[]): string | undefined {
+  return urls.find((url) => rosterIn(responses.get(url)?.standing)?.clusterId === clusterId);
+}
+
 /**
  * Catches a --force-new-cluster that was left in the configuration. For example, an operator recovers A with it and adds B and C. A's
  * next restart would remove both, and lose the writes that A has not received.
  */
 function judgeRepeatedForce(seen: OpenedData): Verdict | undefined {
-  const { memberId, clusterId, members, responses, mayReplace } = seen;
+  const { memberId, members, responses, mayReplace } = seen;
   const urls = urlsOf(members.filter(({ id }) => id !== memberId));
   if (urls[0] === undefined || seen.record.forced === undefined) return undefined;
   const clear = clearAdvice(seen.paths, 'forced');
@@ -80,7 +87,7 @@ function judgeRepeatedForce(seen: OpenedData): Verdict | undefined {
     ),
     ...(mayReplace && { changes: { forced: 'refused' } }),
   });
-  const running = urls.find((url) => rosterIn(responses.get(url)?.standing)?.clusterId === clusterId);
+  const running = runningAt(seen, urls);
   if (running !== undefined)
     return refuse(
       `would now remove the running member at ${running}: remove the flag. To use it again on purpose, stop the other members first${mayReplace ? `, and ${clear}` : ''}`,
