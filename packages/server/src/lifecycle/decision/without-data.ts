@@ -344,7 +344,7 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
     return wait(
       isUnknown
         ? `cannot tell yet whether a cluster exists; ${describeAll(missing)}. ${START_WITHOUT}`
-        : `the empty members do not agree on a new cluster; ${describeAll(missing)}. Give all of them the same --initial-cluster and --initial-cluster-token`,
+        : `the empty members do not agree on a new cluster; ${describeAll(missing)}. If this cluster has run before, check that each member's volume is mounted. If it is new, give all of them the same --initial-cluster and --initial-cluster-token, and --initial-cluster-state new`,
     );
   }
   const founders = others.filter(({ role }) => role === 'founder');
