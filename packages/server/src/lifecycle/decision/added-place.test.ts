@@ -168,6 +168,15 @@ test('a member that lost its data is not told to remove itself from a cluster wi
   );
 });
 
+test('a member that lost its data asks the listed Go members before it says that they have no quorum', async (t) => {
+  const { found, respond } = setUp(t, { configured: [2] });
+  const go = listing([...others, started], { hasQuorum: undefined });
+  respond(go, go);
+  await assert.rejects(found(), /only 1 of the 2 required peers.* otherwise replace it/);
+  respond(go);
+  await assert.rejects(found(), /has no quorum/);
+});
+
 test('a member that lost its data may rejoin under its ID if a majority of the others confirms it', async (t) => {
   const { found, respond, logged } = setUp(t);
   respond(listing([...others, started]), listing([...others, started]));

@@ -12,7 +12,7 @@ import {
   SERVER_VERSION,
   type Version,
 } from '../../state/membership/version.ts';
-import { lostDataLead } from './lost-data.ts';
+import { refuseLostData } from './lost-data.ts';
 import {
   AGAIN,
   type Decision,
@@ -152,9 +152,8 @@ function unconfirmed(
   ).length;
   const vote = voteAmong(voters.length);
   if (vote.isWonBy(confirming)) return undefined;
-  return exit(
-    `member ${hex64(place.id)} has been started before, and only ${confirming} of the ${vote.needed} required peers confirmed its membership. ${replacementAdvice(place.id, lostDataLead(seen, via, running))}`,
-  );
+  const problem = `member ${hex64(place.id)} has been started before, and only ${confirming} of the ${vote.needed} required peers confirmed its membership`;
+  return refuseLostData(seen, via, (lead) => `${problem}. ${replacementAdvice(place.id, lead)}`);
 }
 
 function incompatible(

@@ -3,7 +3,16 @@ import { hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
-import { isRunning, type Observation, ownUrlsOf, type RunningPeer, withQuorum } from './observation.ts';
+import {
+  AGAIN,
+  type Decision,
+  exit,
+  isRunning,
+  type Observation,
+  ownUrlsOf,
+  type RunningPeer,
+  withQuorum,
+} from './observation.ts';
 
 /** The name of members that were given none. It identifies nobody. */
 const DEFAULT_NAME = 'default';
@@ -17,12 +26,25 @@ export function formerIdentities(seen: Observation, members: readonly ClusterMem
   return namesakes.length === 1 && name !== DEFAULT_NAME ? namesakes : [];
 }
 
-/** What precedes the steps of a replacement. They change the membership, so they need a quorum. */
-export function lostDataLead(seen: Observation, via: RunningPeer, running: readonly RunningPeer[]): string {
+/**
+ * Refuses a member that has lost its data. The steps of a replacement change the membership, so they need a quorum.
+ * @param reasonWith puts the lead before those steps
+ */
+export function refuseLostData(
+  seen: Observation,
+  via: RunningPeer,
+  reasonWith: (lead: string) => string,
+): Decision {
   const mount = 'Mount its volume if that is missing';
-  return withQuorum(running).length > 0
-    ? `${mount}; otherwise replace it`
-    : `${mount}. Its ${noQuorum(seen, via)}. Only once it has a quorum, replace this one`;
+  const isQuorate = withQuorum(seen.peers).some(
+    ({ standing }) => standing.clusterId === via.standing.clusterId,
+  );
+  if (isQuorate) return exit(reasonWith(`${mount}; otherwise replace it`));
+  // Go etcd does not report a quorum, and the voters that the flags lack are asked from the second survey on.
+  if (!seen.previous.some(isRunning)) return AGAIN;
+  return exit(
+    reasonWith(`${mount}. Its ${noQuorum(seen, via)}. Only once it has a quorum, replace this one`),
+  );
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

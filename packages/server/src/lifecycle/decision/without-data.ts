@@ -16,7 +16,7 @@ import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts
 import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
 import { duplicate, lostData, setUrlBack } from '../../state/membership/wrong-history.ts';
 import { addOwnPlace, takeAddedPlace } from './added-place.ts';
-import { formerIdentities, lostDataLead, noQuorum } from './lost-data.ts';
+import { formerIdentities, noQuorum, refuseLostData } from './lost-data.ts';
 import {
   AGAIN,
   type Decision,
@@ -129,8 +129,7 @@ function keepIdentity(seen: Observation, others: readonly Peer[], quorate: reado
   const knowing = running.find(({ standing }) =>
     standing.members.some((one) => one.id === id && hasStarted(one)),
   );
-  if (knowing !== undefined)
-    return { action: 'exit', reason: lostData(id, lostDataLead(seen, knowing, running)).message };
+  if (knowing !== undefined) return refuseLostData(seen, knowing, (lead) => lostData(id, lead).message);
   // Without a quorum the list may be outdated, and empty members might outvote those that have the data.
   const via = quorate.find(({ standing }) => standing.clusterId === plan.clusterId);
   if (via !== undefined) {
@@ -139,7 +138,7 @@ function keepIdentity(seen: Observation, others: readonly Peer[], quorate: reado
     if (place !== undefined) return { action: 'take place', via, place };
     const successor = via.standing.members.find(({ peerURLs }) => sharesUrl(peerURLs, ownUrlsOf(seen)));
     if (successor !== undefined && hasStarted(successor))
-      return { action: 'exit', reason: lostData(successor.id, lostDataLead(seen, via, running)).message };
+      return refuseLostData(seen, via, (lead) => lostData(successor.id, lead).message);
     const reason = successor
       ? `member ${hex64(successor.id)} has been added at ${successor.peerURLs}. To take its place, start this member with --initial-cluster-state existing`
       : `member ${hex64(id)} has been permanently removed from the cluster at ${via.urls}. ${JOIN_INSTEAD}`;
