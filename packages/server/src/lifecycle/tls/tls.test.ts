@@ -55,6 +55,11 @@ test('requiring client certificates needs a CA file', async () => {
   }
 });
 
+test('a port without a certificate ignores the demand for client certificates, as in etcd', async () => {
+  const { clients, peers } = await tlsOf('--client-cert-auth', '--peer-client-cert-auth');
+  assert.deepEqual([clients, peers], [undefined, undefined]);
+});
+
 test('link-local and IPv4-mapped source addresses are matched with the certificate', () => {
   const verdict = (remoteAddress: string): unknown =>
     sourceMismatch(new X509Certificate(other.cert), { remoteAddress });

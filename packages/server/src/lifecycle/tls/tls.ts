@@ -59,10 +59,11 @@ async function settingsOf(
 ): Promise<ServerTlsSettings> {
   const [files, urls] =
     kind === 'peer' ? [config.peerTls, config.listenPeerUrls] : [config.clientTls, config.listenClientUrls];
-  if (files.clientCertAuth && files.trustedCaFile === '') {
+  const hasCertificate = files.certFile !== '' || files.auto;
+  if (hasCertificate && files.clientCertAuth && files.trustedCaFile === '') {
     const prefix = kind === 'peer' ? '--peer-' : '--';
     throw new FatalError(
-      `${prefix}client-cert-auth needs ${prefix}trusted-ca-file, or a certificate from any public CA would be accepted; set it to the file of your own CA, or remove the flag if this port has no TLS`,
+      `${prefix}client-cert-auth needs ${prefix}trusted-ca-file, or a certificate from any public CA would be accepted; set it to the file of your own CA, or remove the flag`,
     );
   }
   const generated =
