@@ -66,6 +66,9 @@ test('an offline recovery is refused beside a majority, and names the peers that
   // Members that are stopping, or refuse the caller's certificate, still list their cluster.
   status = 503;
   await assert.rejects(expectNoQuorum(1n, members, ''), /quorum is not lost/);
+  // So do members whose report this release cannot read.
+  status = 200;
+  await assert.rejects(expectNoQuorum(1n, members, ''), /quorum is not lost/);
   status = 404;
   for (const code of ['ECONNREFUSED', 'ETIMEDOUT']) {
     failures = { [String(peerUrlsOf(3))]: code };
