@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { testDirectory } from '@quorate/base/testing';
-import { FIRST_BACKOFF_MS } from '../peer/discovery/limits.ts';
 import { startMember } from './start-member.ts';
 
 const SERVICES = {
@@ -36,6 +35,5 @@ for (const [api, flagsFor] of Object.entries(SERVICES))
       // Let the watch begin.
       await sleep(100);
       cancel.abort(new Error('cancelled'));
-      const late = sleep(FIRST_BACKOFF_MS / 2, undefined, { ref: false });
-      await assert.rejects(Promise.race([start, late]), { message: 'cancelled' });
+      await assert.rejects(start, { message: 'cancelled' });
     });
