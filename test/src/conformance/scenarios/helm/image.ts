@@ -1,12 +1,14 @@
 // Runs a pod's command in the image that `.ci/run image` has built: unprivileged, and with a read-only root.
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { projectRoot } from '../../../harness/process.ts';
 import { released } from '../../../harness/tools.ts';
 import type { Pod } from './api.ts';
 
 const IMAGE = join(projectRoot, '.cache/image');
 export const IMAGE_BIN = join(IMAGE, 'root/usr/local/bin');
+/** The folder of the download's Node.js. The host's may need libraries that the image lacks. */
+const PORTABLE_NODE = join(projectRoot, '.cache/archive/lib');
 
 /** Arguments: the root, pairs of a directory and its mount point, `--`, and the command. */
 const MOUNT_AND_RUN = `set -e; umask 022; root=$1; shift
@@ -29,7 +31,7 @@ export function enterImage({ spec }: Pod, volumes: readonly string[]): string[] 
   const mounts = volumes.map((path) => path.replace(/^\/var\/run\//, '/run/'));
   // The tag `released` runs the last release in place of the image's commands.
   if (spec.containers[0].image.endsWith(':released')) {
-    mounts.push(released(), '/run/released', dirname(process.execPath), '/run/node');
+    mounts.push(released(), '/run/released', PORTABLE_NODE, '/run/node');
     config.Env.push('PATH=/run/released/bin:/run/node:/usr/bin');
   }
   const [user, group] = config.User.split(':');
