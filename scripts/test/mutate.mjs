@@ -1,6 +1,6 @@
 // `npm run mutate`: makes random small changes, one at a time, and reports those that no test notices. The same command
 // continues an interrupted run.
-//   ID …        these mutants, judged again                --scope S   core (the default) or operations
+//   ID …        these mutants, judged again                --scope S   core (the default), store, lifecycle or operations
 //   --count N   how many to draw (default 100)             --skip N    leave out the first N of the draw
 //   --seed S    the draw (default 1)                       --jobs N    processes (default: one per core)
 //   --tests N   the most quick test files (12)             --seeds N   simulator seeds for a mutant that passes them (4)

@@ -34,7 +34,7 @@ export class Judge {
     for await (const check of this.#reachingChecks(sandbox, mutant, stage)) {
       const key = [mutant.id, mutant.version, ...check.args, sandbox.digestOf(check.args[0])].join(' ');
       const outcome = await cached(key, () => this.#outcome(sandbox, mutant, check), this.#options);
-      if (outcome === 'failed' || outcome === 'hung') return `${check.args[0]} ${outcome}`;
+      if (outcome !== undefined && outcome !== 'passed') return `${check.args[0]} ${outcome}`;
     }
     return undefined;
   }
@@ -110,7 +110,7 @@ export class Judge {
     const outcome = await sandbox.edited([mutant], run);
     if (outcome === 'passed') return outcome;
     // A busy machine can look like a hang, so a hang gets a new control in place of the repetition.
-    if (outcome === 'failed' && (await sandbox.edited([mutant], run)) === 'passed') return undefined;
+    if (outcome !== 'hung' && (await sandbox.edited([mutant], run)) === 'passed') return undefined;
     if (outcome === 'hung' || !this.#controls.has(name)) this.#controls.set(name, run());
     return (await this.#controls.get(name)) === 'passed' ? outcome : undefined;
   }

@@ -2,6 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  chmodSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -57,6 +58,8 @@ export class Sandbox {
     const copy = `tar -c --exclude='*.map' --exclude='*.d.ts' "$@" | tar -x -C "$0"`;
     execFileSync('bash', ['-o', 'pipefail', '-c', copy, this.path, ...CONTENTS], { cwd: root });
     mkdirSync(join(this.path, 'tmp'));
+    // Some tests act as other users, who must reach their temporary directories.
+    chmodSync(this.path, 0o711);
     const [libraries, links] = [root, this.path].map((folder) => join(folder, 'node_modules'));
     mkdirSync(links);
     // The workspaces' links are relative, so their copies lead into the sandbox.
@@ -86,8 +89,8 @@ export class Sandbox {
   }
 
   /**
-   * Runs Node.js until its first failed test.
-   * @type {(check: Check, timeoutMs: number) => Promise<'passed' | 'failed' | 'hung'>}
+   * Runs Node.js until its first failed test, which the outcome names.
+   * @type {(check: Check, timeoutMs: number) => Promise<'passed' | 'hung' | `failed${string}`>}
    */
   async run({ args, usesCommands, usesWorkers }, timeoutMs) {
     writeFileSync(join(this.path, LAUNCHER), this.#launcher + (usesCommands ? UNBUNDLING : ''));
@@ -114,7 +117,10 @@ export class Sandbox {
       this.#kill();
     };
     const timer = setTimeout(end, timeoutMs, 'hung');
-    createInterface(this.#child.stdout).on('line', (line) => /^\s*not ok /.test(line) && end('failed'));
+    createInterface(this.#child.stdout).on('line', (line) => {
+      const name = /^\s*not ok \d+ - (.*)/.exec(line)?.[1];
+      if (name !== undefined) end(`failed: ${name}`);
+    });
     const [code] = await once(this.#child, 'exit');
     clearTimeout(timer);
     end(code === 0 ? 'passed' : 'failed');

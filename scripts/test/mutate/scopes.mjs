@@ -11,8 +11,7 @@
 const paths = (...patterns) =>
   new RegExp(`^(packages/)?(${patterns.map((pattern) => pattern.replace('/', '/dist/')).join('|')})`);
 
-const HEALING = [{ selfHeal: true }, { runbook: 'drawn' }];
-const CLUSTERS = 'test/cluster/(evidence|histories|join|rejoin|self-heal)';
+const HEALING = [{ selfHeal: true }, { runbook: 'drawn' }, { runbook: 'outage' }];
 
 /** @type {Record<string, Record<string, Area>>} */
 export const SCOPES = {
@@ -20,33 +19,96 @@ export const SCOPES = {
     core: {
       code: paths(
         'raft/',
-        'storage/(wal|mvcc)/',
         'server/(state/(apply|lease|auth)|member/(admission|log)|api/v3)/',
         String.raw`(base|host)/(\w+/)?(disk(?!-lock-windows|/)|durable-file|file-lock|sync-|bounded-write)`,
       ),
       tests: paths(
-        String.raw`(base|raft|storage|server|simulator)/(?!.*\.long\.)`,
+        String.raw`(base|host|raft|storage|server|simulator)/(?!.*\.long\.)`,
         String.raw`test/(raft|model)/(?!.*\.long\.)`,
       ),
       simulations: [{}],
     },
   },
-  operations: {
-    evidence: {
-      code: paths('server/datadir/evidence/'),
-      tests: paths('server/(datadir/evidence|lifecycle|member/history)/', CLUSTERS),
-      simulations: HEALING,
-    },
-    lifecycle: {
-      code: paths('server/lifecycle/'),
+  store: {
+    store: {
+      code: paths('storage/(backend/|mvcc/|entry-run)'),
       tests: paths(
-        'server/(lifecycle/|embed/|member/(member|failure))',
-        'test/cluster/(addresses|peer-tls|snapshot-clients|start-without-quorum)',
-        'test/storage/damage',
-        CLUSTERS,
+        'storage/(backend|mvcc|pages|interchange)/',
+        'server/(state/apply|member/log|maintenance/(compactor|corruption))/',
+        'test/(model/member|stored-data/single-member)',
+      ),
+      simulations: [{}],
+    },
+    files: {
+      code: paths('storage/(pages|bbolt|interchange)/'),
+      tests: paths(
+        'storage/(backend|pages|bbolt|interchange)/',
+        'server/(peer/snapshot|lifecycle/bootstrap/|maintenance/backup/)',
+        'recovery/repair/',
+        'ctl/etcdutl/(snapshot-restore|seeded-damage)',
+        'test/stored-data/single-member',
+      ),
+      simulations: [],
+    },
+    wal: {
+      code: paths('storage/(wal|snap)/'),
+      tests: paths(
+        'storage/(wal|snap)/',
+        'server/(datadir|lifecycle/bootstrap|member/log)/',
+        'simulator/(wal-model|sim-disk-wal)',
+        'recovery/repair/',
+      ),
+      simulations: [{}],
+    },
+  },
+  lifecycle: {
+    lifecycle: {
+      code: paths('server/(lifecycle|datadir)/', 'storage/membership/', 'admin/voters'),
+      tests: paths(
+        'server/(lifecycle/|datadir/|embed/|member/(member|failure|history/|witness/)|state/membership/)',
+        'admin/(voters|quorum)',
+        'simulator/(sim-disk-record|simulation/(healing/|scenarios/joining))',
+        'ctl/etcdutl/(members|snapshot-restore)',
+        'test/cluster/(addresses|evidence|histories|join|peer-tls|rejoin|self-heal|snapshot-clients|start-without-quorum)',
+        'test/(storage/(damage|record)|stored-data/clusters)',
       ),
       simulations: HEALING,
     },
+    witness: {
+      code: paths('server/(member|maintenance)/witness/'),
+      tests: paths(
+        'server/member/witness/',
+        'simulator/simulation/(scenarios/witness|healing/outages/pairs)',
+        'test/witness/(?!server-power)',
+      ),
+      simulations: [{ witness: true }, { runbook: 'pair-outage' }],
+    },
+    repair: {
+      code: paths('recovery/repair/'),
+      tests: paths('recovery/repair/', 'ctl/etcdutl/(repair|seeded-damage)', 'test/storage/repair'),
+      simulations: [],
+    },
+    restore: {
+      code: paths('recovery/(?!repair/|archive/|switch-back/)'),
+      tests: paths(
+        'recovery/repair/',
+        'ctl/(etcdutl/(members|snapshot-restore)|v2/backup)',
+        'test/(snapshot/(etcdutl|ownership|rescue|restore-bump)|storage/record|etcdctl/tools)',
+      ),
+      simulations: [],
+    },
+    replay: {
+      code: paths('recovery/archive/'),
+      tests: paths('recovery/archive/', 'test/archive/(choices|old|restore)'),
+      simulations: [],
+    },
+    'switch-back': {
+      code: paths('recovery/switch-back/'),
+      tests: paths('test/switch-back/'),
+      simulations: [],
+    },
+  },
+  operations: {
     history: {
       code: paths('server/member/history/'),
       tests: paths(
@@ -65,18 +127,13 @@ export const SCOPES = {
       simulations: [{}],
     },
     archive: {
-      code: paths('server/maintenance/archive/', 'recovery/archive/'),
+      code: paths('server/maintenance/archive/'),
       tests: paths('server/maintenance/archive/', '(recovery|test)/archive/'),
       simulations: [{ archive: true }],
     },
     backups: {
       code: paths('server/maintenance/backup/'),
       tests: paths('server/maintenance/backup/', 'test/(docs|snapshot)/backup'),
-      simulations: [],
-    },
-    repair: {
-      code: paths('recovery/repair/'),
-      tests: paths('recovery/repair/', 'ctl/etcdutl/(repair|seeded-damage)', 'test/storage/repair'),
       simulations: [],
     },
     recipes: {
