@@ -10,6 +10,7 @@ import {
   type EtcdBucket,
   type EtcdEntries,
   etcdSnapshotStatus,
+  planBbolt,
   readEtcdSnapshot,
   writeEtcdSnapshot,
 } from '../bbolt/index.ts';
@@ -226,6 +227,22 @@ test('a file that is not an etcd store is rejected with a reason', async () => {
   const huge = Buffer.from(encodeRevisionKey(2, 0, false));
   huge[0] = 0x7f;
   await assert.rejects(load(key([[huge, keyValue(2)]])), /invalid revision \w+ in the key bucket/);
+});
+
+test("another program's bbolt file, or revisions without their meta bucket, are not loaded as a store", async () => {
+  const fileWith = (names: readonly string[]): string => {
+    const bucketOf = (name: string) => ({ entries: () => contents[name as EtcdBucket] ?? [] });
+    const plan = planBbolt({
+      entries: () => names.map((name) => [Buffer.from(name), bucketOf(name)] as const),
+    });
+    const path = fresh();
+    writeFileSync(path, Buffer.concat([...plan.chunks()]));
+    return path;
+  };
+  for (const names of [['key'], ['other'], ['key', 'other']])
+    await assert.rejects(load(fileWith(names)), /not an etcd database/, String(names));
+  for (const names of [['meta'], ['key', 'meta', 'other']])
+    assert.equal((await load(fileWith(names))).loaded.position.index, 2005);
 });
 
 test('StoreBuilder refuses a path that already exists', () => {

@@ -217,3 +217,36 @@ test('the hash of a compaction that leaves no key equals that of etcd 3.7.5', as
   await clock.until(store.compact(txn.end()));
   assert.equal((await clock.until(store.hashByRevision(5))).hash, 3609536258);
 });
+
+// A wrong hash would raise a CORRUPT alarm for a sound store.
+test('a compaction removes nothing while a hash scans the index, and goes on afterwards', async (t) => {
+  const { clock, backend, store, put } = await smallStore({
+    compactionSleepIntervalMs: 0,
+    compactionBatchLimit: 1,
+  });
+  const keys = Array.from({ length: 10 * indexStepKeys }, (_, n) => `${n}`);
+  put(keys);
+  put(keys);
+  let nowMs = 0;
+  // Every look at the clock ends a slice.
+  t.mock.method(clock, 'nowMs', () => (nowMs += TURN_BUDGET_MS));
+  const removals = t.mock.method(backend, 'deleteRevision').mock;
+  const hashRevisions = backend.hashRevisions.bind(backend);
+  let removedAtView = 0;
+  t.mock.method(backend, 'hashRevisions', (...query: Parameters<typeof hashRevisions>) => {
+    removedAtView = removals.callCount();
+    return hashRevisions(...query);
+  });
+  const compacting = store.compact(store.revision);
+  const hashes = new Set<number>();
+  for (const removed of [1, 100]) {
+    while (removals.callCount() < removed) await clock.until(new Promise<void>((done) => clock.defer(done)));
+    const removedAtStart = removals.callCount();
+    hashes.add((await clock.until(store.hashByRevision(0))).hash);
+    assert.ok(removedAtStart < keys.length);
+    assert.equal(removedAtView, removedAtStart);
+  }
+  await clock.until(compacting);
+  hashes.add((await clock.until(store.hashByRevision(0))).hash);
+  assert.deepEqual([hashes.size, removals.callCount()], [1, keys.length]);
+});

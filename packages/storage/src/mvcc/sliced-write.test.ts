@@ -146,3 +146,22 @@ test('a compaction that overtakes the catch-up of a large revision cancels the w
   await clock.until(store.compact(3));
   assert.deepEqual(deliveries, [['compacted']]);
 });
+
+test('a write that is not yet delivered when a sliced txn ends reaches every watcher first, and once', async () => {
+  const { clock, store } = await filledStore();
+  const early = watch(store, false);
+  const write = store.beginWrite();
+  write.put(bytes('b'), bytes('new'), 0n, false);
+  write.end();
+  const sliced = begin(store);
+  const late = watch(store, false);
+  finish(sliced);
+  await clock.advance(0);
+  assert.deepEqual(
+    [early.flat(), late.flat()],
+    [
+      ['0 b ', '0 a ', ...deletions],
+      ['0 a ', ...deletions],
+    ],
+  );
+});

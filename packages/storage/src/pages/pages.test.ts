@@ -11,6 +11,7 @@ import { encodePositionNumber, StoreBuilder, StoreView } from '../interchange/in
 import { encodeKeyValue, IndexBuilder, openMvccStore } from '../mvcc/index.ts';
 import { pageBytes } from '../testing/page-size.ts';
 import { PageChecker } from './checker.ts';
+import { headBytes, treeBytes, treeRootOffset, writeCount } from './format.ts';
 import { pieceBytes } from './limits.ts';
 import { PagedStore } from './paged-store.ts';
 
@@ -248,6 +249,20 @@ test('a file that is cut short, goes on, or is none, is refused', async () => {
   await refused(Buffer.concat([file, Buffer.alloc(pageBytes)]));
   await refused(Buffer.alloc(4 * pageBytes));
   await refused(readFileSync(new URL(import.meta.url)));
+});
+
+test('a file in which a tree miscounts its records is refused', async () => {
+  const file = await pack(await makeStore(oneLeaf));
+  // In a meta page, the main tree follows 24 bytes and the tree of free pages.
+  const metaPages = [0, pageBytes].map((page) => page + headBytes + 24 + treeBytes);
+  const keyBucket = file.indexOf('key', 2 * pageBytes);
+  const descriptors = { 'main tree': metaPages, 'key bucket': [file.indexOf(0, keyBucket) + 1] };
+  for (const [name, starts] of Object.entries(descriptors))
+    for (const count of [0, 1, 1000]) {
+      const bad = Buffer.from(file);
+      for (const start of starts) writeCount(bad, start + treeRootOffset - 8, count);
+      await assert.rejects(receive(bad), { name: 'PageError' }, `${name}: ${count}`);
+    }
 });
 
 test('damage is refused, or leaves a store that LMDB can read', async () => {

@@ -76,3 +76,39 @@ for (const moment of ['before', 'between', 'during']) {
     assert.deepEqual([await check.reachesBackTo(wal.lastIndex), await check.reachesBackTo(0)], [true, false]);
   });
 }
+
+// A member that has lost its files exits only if this says that a start would find every write.
+for (const { loss, copy } of combinations({
+  loss: Object.keys(LOSSES),
+  copy: ['current', 'older', 'of another WAL'],
+})) {
+  test(
+    `a segment is whole only if it has every write: ${loss}, and the copy is ${copy}`,
+    needsUnix('replacing open files'),
+    async (t) => {
+      const [{ wal, write, check }, other] = [setUp(t), setUp(t)];
+      const { path } = wal.end!;
+      write();
+      assert.deepEqual([await check.findLost(), await check.isWhole()], [undefined, true]);
+      const older = readFileSync(path);
+      write();
+      for (const bytes of [2, 100]) other.write(bytes);
+      const current = readFileSync(copy === 'current' ? path : other.wal.end!.path);
+      LOSSES[loss]!(path, copy === 'older' ? older : current);
+      assert.equal(await check.isWhole(), copy === 'current' && loss !== 'deleted');
+    },
+  );
+}
+
+test(
+  'a copy is not whole if the WAL is written during the check',
+  needsUnix('replacing open files'),
+  async (t) => {
+    const { wal, write, check } = setUp(t);
+    write();
+    LOSSES['replaced']!(wal.end!.path, readFileSync(wal.end!.path));
+    const checking = check.isWhole();
+    write();
+    assert.equal(await checking, false);
+  },
+);
