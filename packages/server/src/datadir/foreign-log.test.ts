@@ -134,3 +134,22 @@ test('a start that fails on a damaged old WAL does not count as a run', (t) => {
   rmSync(paths.walDir, { recursive: true });
   assert.equal(claim(), true);
 });
+
+test('the WAL must have the restore only if this very member was restored', (t) => {
+  for (const originIndex of [0, RESTORED.index]) {
+    const { disk, paths, writeWal, setRecord } = testProcess(t, { hasSeparateWal: true });
+    const history = { ...historyOf(1), kind: 'restored' as const };
+    setRecord({ history: { memberId: 1n, clusterId: 9n, history, originIndex } });
+    // A member that has joined the restored cluster has no snapshot until the leader sends one.
+    if (originIndex > 0)
+      new Snapshotter(disk, paths.snapDir).save({
+        data: Buffer.from('{}'),
+        metadata: { ...SNAPSHOT, ...RESTORED },
+      });
+    writeWal(1n, originIndex > 0 ? [Entry.create({ index: 1, term: 2 })] : []);
+    const check = () =>
+      expectOwnLog(disk, paths, { position: { index: originIndex, term: originIndex }, removed: [] });
+    if (originIndex > 0) assert.throws(check, /lacks the restore/);
+    else check();
+  }
+});

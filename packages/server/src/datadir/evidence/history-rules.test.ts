@@ -254,3 +254,32 @@ test('half of the voters, or a history that is older or has no leader, replace n
       kind === 'recovered' && beganMs > 1000 && leaderId !== 0n ? 'superseded' : undefined,
     );
 });
+
+test('a superseded member says how to rescue its writes exactly if the recovery may lack some', () => {
+  const at = (index: number) => ({ index, term: 2 });
+  const recovered = history('recovered', 'second', 'second', 'first');
+  for (const { applied, last, predecessor } of combinations({
+    applied: [undefined, 9, 10, 11],
+    last: [undefined, 10, 11],
+    predecessor: [first.id!, refounded.id!],
+  })) {
+    const own = member(1n, first, {
+      ...(applied && { lastRequest: { ...at(applied), fingerprint: 0 }, committed: at(applied) }),
+      ...(last && { last: at(last) }),
+    });
+    const recoveryPoints = [{ historyId: recovered.id!, predecessor, last: at(10) }];
+    const report = member(2n, recovered, { recoveryPoints });
+    const stop = verdictOf(own, 3, new Map([[2n, { report, rejection: 'successor' }]]), () => 'RESCUE');
+    const warning = /It (has|may have) applied writes up to index 11 .* only copy\. RESCUE/.exec(
+      stop!.message,
+    );
+    const expected = applied === 11 ? 'has' : last === 11 ? 'may have' : undefined;
+    assert.deepEqual(
+      [stop?.reason, warning?.[1], stop?.message.includes('RESCUE')],
+      predecessor === first.id && expected
+        ? ['superseded', expected, true]
+        : ['superseded', undefined, false],
+      `applied ${applied}, last ${last}`,
+    );
+  }
+});

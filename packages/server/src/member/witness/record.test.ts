@@ -48,3 +48,13 @@ test('a newer format or a malformed field is damage, so an unreadable holder is 
       );
   for (const text of ['null', '[]', '"a"', '{']) assert.equal(parseRecord(withChecksum(text)), undefined);
 });
+
+test('one malformed or missing part makes its whole field damage', () => {
+  const fields = JSON.parse(FORMAT_1.split('\n')[1]!);
+  for (const field of ['registration', 'holder', 'floor'])
+    for (const part of Object.keys(fields[field]))
+      for (const value of [undefined, null, true, [], {}, 1e300]) {
+        const json = JSON.stringify({ ...fields, [field]: { ...fields[field], [part]: value } });
+        assert.equal(parseRecord(withChecksum(json)), undefined, json);
+      }
+});
