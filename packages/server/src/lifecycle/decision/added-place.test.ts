@@ -177,6 +177,13 @@ test('a member that lost its data asks the listed Go members before it says that
   await assert.rejects(found(), /has no quorum/);
 });
 
+test('a member that lost its data does not advise a recovery while the others are still electing a leader', async (t) => {
+  const { found, respond } = setUp(t, { configured: [2] });
+  const electing = listing([...others, started], { hasQuorum: false });
+  respond(electing, electing);
+  await assert.rejects(found(), /otherwise replace it/);
+});
+
 test('a member that lost its data may rejoin under its ID if a majority of the others confirms it', async (t) => {
   const { found, respond, logged } = setUp(t);
   respond(listing([...others, started]), listing([...others, started]));

@@ -3,6 +3,7 @@ import { hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
+import { votersOf } from '../working-voters.ts';
 import {
   AGAIN,
   type Decision,
@@ -36,9 +37,10 @@ export function refuseLostData(
   reasonWith: (lead: string) => string,
 ): Decision {
   const mount = 'Mount its volume if that is missing';
-  const isQuorate = withQuorum(seen.peers).some(
-    ({ standing }) => standing.clusterId === via.standing.clusterId,
-  );
+  // Members that have started together with this one have no leader yet, but need no help to elect one.
+  const isQuorate =
+    votersOf(via.standing, seen.peers).canCommit ||
+    withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId);
   if (isQuorate) return exit(reasonWith(`${mount}; otherwise replace it`));
   // Go etcd does not report a quorum, and the voters that the flags lack are asked from the second survey on.
   if (!seen.previous.some(isRunning)) return AGAIN;
