@@ -87,9 +87,9 @@ function* tlsWarnings(settings: Settings, config: ServerConfig): Generator<strin
       settings.text('proxy') === 'off' ? config.listenPeerUrls : [],
     ],
   ] as const;
-  for (const [side, caFlag, { trustedCaFile, certFile, auto }, urls] of sides) {
+  for (const [side, caFlag, { trustedCaFile, certFile, auto, clientCertAuth }, urls] of sides) {
     const verifies = trustedCaFile !== '';
-    if (verifies || certFile !== '' || auto) {
+    if (verifies || clientCertAuth || certFile !== '' || auto) {
       for (const { url } of urls.filter((one) => !isTlsUrl(one)))
         yield `${url} is served without TLS; the ${side} TLS settings do not apply to it`;
     }
