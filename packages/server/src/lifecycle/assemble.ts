@@ -118,6 +118,7 @@ function chooseRoute(
     peerURLs: config.initialAdvertisePeerUrls,
     listed: listedUrls(config.initialCluster),
     maxLearners: config.maxLearners,
+    hasWitness: config.witnessUrl !== undefined,
     clusterVersionLimit: config.clusterVersionLimit,
     mayFound: config.initialClusterState === 'new' && join === undefined,
     asksNobody:

@@ -105,6 +105,20 @@ test('without --self-heal, an empty member takes only a place that has never bee
   );
 });
 
+test('an emptied member of a pair advises no recovery until the other one has had time to use the witness', () => {
+  const judge = (fields: Partial<MemberStanding>, rest = {}): string => {
+    const other = member({ members: named('a', 'b'), hasQuorum: false, ...fields });
+    return outcome(seeing(other, silent, { ...DEFAULTS, hasWitness: true, ...rest }));
+  };
+  assert.match(judge({}), /^wait.*no data.*witness/);
+  assert.match(judge({ isAlone: true }), /^exit.*otherwise replace it/);
+  assert.match(judge({ waitsForHolder: plan.local.id }), /^exit.*only copy of acknowledged writes/);
+  assert.match(judge({ isSick: true, sickCauses: ['files-lost'] }), /^exit.*save a snapshot/);
+  assert.match(judge({ members: started }), /^exit.*no quorum/);
+  for (const rest of [{ hasWaited: true }, { hasWitness: false }])
+    assert.match(judge({}, rest), /^exit.*no quorum/);
+});
+
 test('a replacement that loses its data too is told to remove its own ID, not the founding one', () => {
   const members = started.map((one) => (one.name === 'a' ? { ...one, id: 0xbeen } : one));
   assert.match(outcome(seeing(member({ members }), silent, DEFAULTS)), /^exit.*member remove bee"/);

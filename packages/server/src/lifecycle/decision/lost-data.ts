@@ -12,6 +12,7 @@ import {
   type Observation,
   ownUrlsOf,
   type RunningPeer,
+  wait,
   withQuorum,
 } from './observation.ts';
 
@@ -38,12 +39,18 @@ export function refuseLostData(
 ): Decision {
   const mount = 'Mount its volume if that is missing';
   // Members that have started together with this one have no leader yet, but need no help to elect one.
+  const { canCommit, voters, working } = votersOf(via.standing, seen.peers);
   const isQuorate =
-    votersOf(via.standing, seen.peers).canCommit ||
-    withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId);
+    canCommit || withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId);
   if (isQuorate) return exit(reasonWith(`${mount}; otherwise replace it`));
   // Go etcd does not report a quorum, and the voters that the flags lack are asked from the second survey on.
   if (!seen.previous.some(isRunning)) return AGAIN;
+  // The other member of a pair is about to serve alone, or to find that this one holds the record.
+  const mayTakeRecord = seen.hasWitness && voters.length === 2 && working.length > 0;
+  if (mayTakeRecord && via.standing.waitsForHolder === undefined && seen.hasWaited !== true)
+    return wait(
+      `this member has no data, and waits to see whether the member at ${via.urls} can serve alone with the witness. ${mount}`,
+    );
   return exit(
     reasonWith(`${mount}. Its ${noQuorum(seen, via)}. Only once it has a quorum, replace this one`),
   );

@@ -59,6 +59,8 @@ export interface Observation extends Permits {
   readonly choice?: string;
   /** This member's --max-learners. */
   readonly maxLearners?: number | undefined;
+  /** This member has --witness-url. */
+  readonly hasWitness?: boolean | undefined;
   /** An automatic join of this data directory is unfinished. */
   readonly isJoining?: boolean;
   /** The identity in a WAL that has no entries yet. */

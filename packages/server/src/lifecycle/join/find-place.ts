@@ -248,7 +248,7 @@ class Search {
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
-    const { disk, paths, maxLearners, clusterVersionLimit } = this.#parts;
+    const { disk, paths, maxLearners, hasWitness, clusterVersionLimit } = this.#parts;
     const isRecovered = peers.some(({ standing }) => standing.kind === 'member' && standing.recoveryPoints);
     // A WAL without a store is not searched for unrecovered writes. Its history is unknown, and an operator may have moved the
     // data directory aside to discard those writes.
@@ -261,6 +261,7 @@ class Search {
       mayReplace,
       mayFound,
       maxLearners,
+      hasWitness,
       clusterVersionLimit,
       enrolment: seeds.roster && this.#enrolment(seeds.roster),
       held: this.#held,
