@@ -12,12 +12,13 @@ function startMoved(
   t: TestContext,
   other = unstarted,
   running: Record<number, Standing> = {},
+  directory: 'unknown' | 'copy' = 'unknown',
 ): Promise<void> {
   const ask = async ([url]: readonly string[]): Promise<Standing> =>
     running[[1, 2].find((id) => peerUrlsOf(id)[0] === url) ?? 0] ?? SILENT;
   return checkOpened({ ...testProcess(t), ask }, [memberOf(1), other], {
     initialAdvertisePeerUrls: peerUrlsOf(4),
-    origin: { directory: 'unknown' },
+    origin: { directory },
   });
 }
 
@@ -34,6 +35,10 @@ test('a clone of a sole voter does not start beside its source, or a learner tha
 test('silence does not start a moved member that has a voter, or a learner that has run', async (t) => {
   for (const other of [{ ...unstarted, isLearner: false }, memberOf(2, { isLearner: true })])
     await assert.rejects(startMoved(t, other), RelocatedData);
+});
+
+test('silence does not start a proven copy of a sole voter', async (t) => {
+  await assert.rejects(startMoved(t, unstarted, {}, 'copy'), RelocatedData);
 });
 
 test('a member at a peer URL that its cluster does not list is not told that it is a copy', () => {
