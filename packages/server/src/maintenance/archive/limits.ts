@@ -71,7 +71,8 @@ export const CREDENTIAL_REQUEST_MS = 2000;
 /** Temporary credentials are renewed this long before they expire, and others this often. */
 export const CREDENTIAL_RENEWAL_MS = 300_000;
 export const S3_PARALLEL_DELETES = 8;
-export let LIST_PAGE_NAMES = 1000;
+/** Larger pages of a directory survive garbage collections, so that a long listing enlarges the young generation by 40 MiB. */
+export let LIST_PAGE_NAMES = 100;
 /** No log object has more entries, since a record takes over 20 bytes. */
 export const MAX_OBJECT_ENTRIES = Math.ceil((OBJECT_BYTES + SEGMENT_BYTES) / 20);
 /** A member's routine listings skip the log objects up to this many entries before the newest base. */
