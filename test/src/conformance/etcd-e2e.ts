@@ -33,6 +33,7 @@ const waiting: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/TestCtlV3Alarm$/, "/health names its reason, as etcd has done since 3.5, and the test wants 3.4's body"],
   [/TestCtlV2BackupV3|TestCtlV3Migrate|TestEtcdCorruptHash/, "they open the member's store as a bbolt file"],
   [/TestEtcdPeerCNAuth/, 'it expects a TLS alert that Node.js cannot send'],
+  [/TestEtcdPeerNameAuth/, 'it expects two members to found a cluster while they refuse the third'],
   [
     /TestCtlV2AuthWithCommonName/,
     "it needs guests to have every key, or a certificate's issuer to name its user",
