@@ -22,7 +22,7 @@ for (const release of recordedSince('0.5')) {
       const copy = await files.socketMember('copy');
       const cluster = `--initial-cluster=${forced.name}=${copy.peerURL},${added.name}=${added.peerURL}`;
       copy.startWith([copy], 'new', `--name=${forced.name}`, cluster, '--self-heal');
-      await copy.child.prints('this data directory is a copy');
+      await copy.child.prints('this data directory may be a copy');
       await copy.end('SIGKILL');
 
       forced.startWith([forced], 'new', '--self-heal', '--force-new-cluster');
