@@ -118,7 +118,6 @@ function chooseRoute(
     peerURLs: config.initialAdvertisePeerUrls,
     listed: listedUrls(config.initialCluster),
     maxLearners: config.maxLearners,
-    hasWitness: config.witnessUrl !== undefined,
     clusterVersionLimit: config.clusterVersionLimit,
     mayFound: config.initialClusterState === 'new' && join === undefined,
     asksNobody:

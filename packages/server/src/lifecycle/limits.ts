@@ -29,7 +29,7 @@ export const MAX_ATTEMPTS = 4;
 export const MAX_CALLERS = 1000;
 /** A member whose listed peer URL is not its own asks at this interval what responds there. */
 export const MOVE_WATCH_INTERVAL_MS = 2000;
-/** A process exits after this long if it has another member's data and finds no quorum, or was added and finds no peer. */
+/** A process that cannot take its place waits this long for a peer, or for a quorum, before it exits. Each further peer restarts the wait. */
 export const PATIENCE_MS = 30_000;
 /** A member that was added gives its peers this long to respond, once none has responded in the usual time. */
 export const DISTANT_PEER_TIMEOUT_MS = 10_000;

@@ -56,8 +56,6 @@ export interface RouteParts extends Permits {
   /** The flags name no peer, service or archive that an empty member would ask. */
   readonly asksNobody?: boolean;
   readonly maxLearners?: number;
-  /** --witness-url is set. */
-  readonly hasWitness?: boolean;
   readonly paths: DataPaths;
   readonly disk: Disk;
   readonly clock: Clock;

@@ -177,11 +177,32 @@ test('a member that lost its data asks the listed Go members before it says that
   await assert.rejects(found(), /has no quorum/);
 });
 
-test('a member that lost its data does not advise a recovery while the others are still electing a leader', async (t) => {
-  const { found, respond } = setUp(t, { configured: [2] });
+test('a member that lost its data gives each peer that starts the time to elect a leader', async (t) => {
+  const { search, respond, pass } = setUp(t, { configured: [2] });
   const electing = listing([...others, started], { hasQuorum: false });
-  respond(electing, electing);
-  await assert.rejects(found(), /otherwise replace it/);
+  const searching = search();
+  const outcome = outcomeOf(searching);
+  for (const peers of [[electing], [electing, electing]]) {
+    respond(...peers);
+    for (let ms = 5000; ms < PATIENCE_MS; ms += 1000) await pass(1000);
+    assert.ok(!outcome.isSettled);
+  }
+  respond(listing([...others, started]));
+  await pass(3000);
+  await assert.rejects(searching, /otherwise replace it/);
+});
+
+test('a peer that keeps restarting does not make a member that lost its data wait for ever', async (t) => {
+  const { search, respond, pass } = setUp(t, { configured: [2] });
+  const electing = listing([...others, started], { hasQuorum: false });
+  const searching = search();
+  const outcome = outcomeOf(searching);
+  for (let ms = 0; ms < PATIENCE_MS + 10_000; ms += 1000) {
+    respond(electing, ms % 6000 < 3000 ? electing : undefined);
+    await pass(1000);
+  }
+  assert.ok(outcome.isSettled);
+  await assert.rejects(searching, /has no quorum/);
 });
 
 test('a member that lost its data may rejoin under its ID if a majority of the others confirms it', async (t) => {

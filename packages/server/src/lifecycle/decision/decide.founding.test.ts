@@ -105,18 +105,18 @@ test('without --self-heal, an empty member takes only a place that has never bee
   );
 });
 
-test('an emptied member of a pair advises no recovery until the other one has had time to use the witness', () => {
+test('an emptied member of a pair is told its cure by what the other one has learned from the witness', () => {
   const judge = (fields: Partial<MemberStanding>, rest = {}): string => {
     const other = member({ members: named('a', 'b'), hasQuorum: false, ...fields });
-    return outcome(seeing(other, silent, { ...DEFAULTS, hasWitness: true, ...rest }));
+    return outcome(seeing(other, silent, { ...DEFAULTS, ...rest }));
   };
-  assert.match(judge({}), /^wait.*no data.*witness/);
-  assert.match(judge({ isAlone: true }), /^exit.*otherwise replace it/);
-  assert.match(judge({ waitsForHolder: plan.local.id }), /^exit.*only copy of acknowledged writes/);
-  assert.match(judge({ isSick: true, sickCauses: ['files-lost'] }), /^exit.*save a snapshot/);
-  assert.match(judge({ members: started }), /^exit.*no quorum/);
-  for (const rest of [{ hasWaited: true }, { hasWitness: false }])
-    assert.match(judge({}, rest), /^exit.*no quorum/);
+  assert.match(judge({}), /^wait.*its data is gone.*no quorum/);
+  assert.match(judge({ isAlone: true, hasQuorum: true }), /^exit.*otherwise replace it/);
+  assert.match(judge({ waitsForHolder: plan.local.id }), /^wait.*only copy of acknowledged writes/);
+  assert.match(
+    judge({ waitsForHolder: plan.local.id }, { hasWaited: true }),
+    /^exit.*only copy of acknowledged writes/,
+  );
 });
 
 test('a replacement that loses its data too is told to remove its own ID, not the founding one', () => {
@@ -134,10 +134,16 @@ test('a member whose data is gone is told to replace itself only through a quoru
     outcome(seeing(member(), silent, DEFAULTS)),
     /^exit.*otherwise replace it: run "etcdctl member remove/,
   );
-  assert.match(
-    outcome(seeing(member({ hasQuorum: false }), silent, DEFAULTS)),
-    /^exit.*Mount its volume.*has no quorum\. Start its other members.*Only once it has a quorum.*member remove/,
-  );
+  const stuck = member({ hasQuorum: false });
   const lost = member({ hasQuorum: false, sickCauses: ['files-lost'] });
-  assert.match(outcome(seeing(lost, silent, DEFAULTS)), /^exit.*save a snapshot of each now/);
+  for (const hasWaited of [false, true]) {
+    const said = outcome(seeing(stuck, silent, { ...DEFAULTS, hasWaited }));
+    const urged = outcome(seeing(lost, silent, { ...DEFAULTS, hasWaited }));
+    for (const verdict of [said, urged]) assert.match(verdict, hasWaited ? /^exit/ : /^wait/);
+    assert.match(
+      said,
+      /Mount its volume.*has no quorum\. Start its other members.*Only once it has a quorum.*member remove/,
+    );
+    assert.match(urged, /save a snapshot of each now/);
+  }
 });

@@ -3,9 +3,7 @@ import { hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
-import { votersOf } from '../working-voters.ts';
 import {
-  AGAIN,
   type Decision,
   exit,
   isRunning,
@@ -38,22 +36,13 @@ export function refuseLostData(
   reasonWith: (lead: string) => string,
 ): Decision {
   const mount = 'Mount its volume if that is missing';
-  // Members that have started together with this one have no leader yet, but need no help to elect one.
-  const { canCommit, voters, working } = votersOf(via.standing, seen.peers);
-  const isQuorate =
-    canCommit || withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId);
-  if (isQuorate) return exit(reasonWith(`${mount}; otherwise replace it`));
-  // Go etcd does not report a quorum, and the voters that the flags lack are asked from the second survey on.
-  if (!seen.previous.some(isRunning)) return AGAIN;
-  // The other member of a pair is about to serve alone, or to find that this one holds the record.
-  const mayTakeRecord = seen.hasWitness && voters.length === 2 && working.length > 0;
-  if (mayTakeRecord && via.standing.waitsForHolder === undefined && seen.hasWaited !== true)
-    return wait(
-      `this member has no data, and waits to see whether the member at ${via.urls} can serve alone with the witness. ${mount}`,
-    );
-  return exit(
-    reasonWith(`${mount}. Its ${noQuorum(seen, via)}. Only once it has a quorum, replace this one`),
+  if (withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId))
+    return exit(reasonWith(`${mount}; otherwise replace it`));
+  // Peers that have just started may still elect a leader, or take the witness's record.
+  const reason = reasonWith(
+    `${mount}. Its ${noQuorum(seen, via)}. Only once it has a quorum, replace this one`,
   );
+  return seen.hasWaited === true ? exit(reason) : wait(reason);
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

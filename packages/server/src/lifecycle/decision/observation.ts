@@ -59,8 +59,6 @@ export interface Observation extends Permits {
   readonly choice?: string;
   /** This member's --max-learners. */
   readonly maxLearners?: number | undefined;
-  /** This member has --witness-url. */
-  readonly hasWitness?: boolean | undefined;
   /** An automatic join of this data directory is unfinished. */
   readonly isJoining?: boolean;
   /** The identity in a WAL that has no entries yet. */
@@ -79,7 +77,7 @@ export interface Observation extends Permits {
   readonly previous: readonly Peer[];
   /** Whether the members of an existing cluster have had time to dial this one. */
   readonly hasListened: boolean;
-  /** Whether members that were started together with this one have had time to elect a leader. */
+  /** Whether the peers have had time to elect a leader since the last of them began to respond. */
   readonly hasWaited?: boolean;
   readonly archive: 'unknown' | 'empty' | 'holds data';
 }

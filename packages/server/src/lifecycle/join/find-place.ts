@@ -100,6 +100,8 @@ class Search {
   /** The removals whose evidence has been logged. They may take many attempts. */
   readonly #permitted = new Set<bigint>();
   #attempts = 0;
+  /** The most peers that have run at once, and how long this member had waited by then. */
+  #mostRunning = { count: 0, atMs: 0 };
   #keepsWritesBeyond: string | undefined;
   /** The last writes in this member's WAL. They are read once, and only if a peer has reported a recovery. */
   #log: Pick<Observation, 'writes'> | undefined;
@@ -245,10 +247,12 @@ class Search {
     );
     const peers = this.#trust.review(surveyed, [...this.#callers.keys()]);
     this.#peers = peers;
+    const count = peers.filter(isRunning).length;
+    if (count > this.#mostRunning.count) this.#mostRunning = { count, atMs: this.#pacer.waitedMs };
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
-    const { disk, paths, maxLearners, hasWitness, clusterVersionLimit } = this.#parts;
+    const { disk, paths, maxLearners, clusterVersionLimit } = this.#parts;
     const isRecovered = peers.some(({ standing }) => standing.kind === 'member' && standing.recoveryPoints);
     // A WAL without a store is not searched for unrecovered writes. Its history is unknown, and an operator may have moved the
     // data directory aside to discard those writes.
@@ -261,7 +265,6 @@ class Search {
       mayReplace,
       mayFound,
       maxLearners,
-      hasWitness,
       clusterVersionLimit,
       enrolment: seeds.roster && this.#enrolment(seeds.roster),
       held: this.#held,
@@ -273,7 +276,7 @@ class Search {
       clearHome: clearAdvice(this.#parts.paths, 'home'),
       formerId: this.#stored?.memberId,
       isJoining: isJoining(this.#parts),
-      hasWaited: this.#pacer.waitedMs >= PATIENCE_MS,
+      hasWaited: this.#pacer.waitedMs - this.#mostRunning.atMs >= PATIENCE_MS,
       dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
