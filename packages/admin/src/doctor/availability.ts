@@ -348,12 +348,19 @@ function recoveryAdvice(facts: ClusterFacts): string {
   return `${onlyIf} ${recoverStep(facts)} Then start the recovered member, and the others with --self-heal. Their --initial-cluster must name it.${loss}`;
 }
 
+/** What is wrong with each of these members, without advice. */
+export function problemsOf(facts: ClusterFacts, members: readonly MemberFacts[]): string[] {
+  return members.flatMap((member) => describe(facts, member, conditionOf(facts, member))?.problem ?? []);
+}
+
+/** The members that may never return. */
+export function absentMembers(facts: ClusterFacts): MemberFacts[] {
+  return facts.members.filter((member) => ABSENT.includes(conditionOf(facts, member)));
+}
+
 /** One finding for the outage and the absent members that cause it. */
 function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
   const { title, detail } = toleranceOf(facts);
-  const causes = absent.flatMap(
-    (member) => describe(facts, member, conditionOf(facts, member))?.problem ?? [],
-  );
   const otherwise = new Quorum(facts.members, servesAlone).canServeWithout((member) =>
     absent.includes(member),
   )
@@ -365,7 +372,7 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
     check: 'quorum',
     severity: 'critical',
     members: namesOf(absent),
-    problem: [`${title}.`, detail, ...causes].join(' '),
+    problem: [`${title}.`, detail, ...problemsOf(facts, absent)].join(' '),
     advice:
       absent.length > 0
         ? (absentHolderAdvice(facts) ?? `${bringBack} these members back, and read their logs. ${otherwise}`)
@@ -398,7 +405,7 @@ export function* checkAvailability(facts: ClusterFacts): Generator<Finding> {
   const failed = count.voters.filter((member) => !count.working.includes(member));
   const absent =
     isOutage && responding(facts).length > 0 && spaceShortageOf(facts) === undefined
-      ? failed.filter((member) => ABSENT.includes(conditionOf(facts, member)))
+      ? absentMembers(facts).filter((member) => failed.includes(member))
       : [];
   if (!isOutage) yield* checkSize(facts);
   else if (absent.length > 0 || failed.length === 0) yield outage(facts, absent);

@@ -1,5 +1,5 @@
 // Turns the facts about a cluster into findings: one for each cause, the worst first.
-import { checkAvailability } from './availability.ts';
+import { absentMembers, checkAvailability, problemsOf } from './availability.ts';
 import { checkBackups } from './backups.ts';
 import { isSick } from './condition.ts';
 import { checkClusters, checkData } from './data.ts';
@@ -107,7 +107,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
   if (mixed.length > 0) return mixed;
   const witness = leaderOf(facts) ?? responding(facts)[0];
   const links = [...checkLargePackets(facts)];
-  const retired = [...checkRetirement(facts)];
+  const retired = [...checkRetirement(facts, problemsOf(facts, absentMembers(facts)))];
   const availability = [
     ...links,
     ...withoutMtuSymptoms(facts, [...checkAvailability(facts), ...checkPeerLinks(facts)], links),

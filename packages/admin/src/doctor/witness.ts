@@ -66,8 +66,11 @@ function describeProblem(
     : { problem: `${name} reports: ${witnessReason.replace(/\.$/, '')}.`, advice: effect };
 }
 
-/** One finding for both members. It is critical also while they serve, because their writes then do not reach the new cluster. */
-export function* checkRetirement(facts: ClusterFacts): Generator<Finding> {
+/**
+ * One finding for both members. It is critical also while they serve, because their writes then do not reach the new cluster.
+ * @param absences what is wrong with the members that are absent
+ */
+export function* checkRetirement(facts: ClusterFacts, absences: readonly string[]): Generator<Finding> {
   const retired = facts.members.filter((one) => witnessProblemOf(one) === 'retired');
   if (retired.length === 0) return;
   const effect = hasLeader(facts)
@@ -78,7 +81,11 @@ export function* checkRetirement(facts: ClusterFacts): Generator<Finding> {
     check: 'pair-retired',
     severity: 'critical',
     members: namesOf(retired),
-    problem: `A recovery or a restore has replaced this pair. ${effect}`,
+    problem: [
+      `A recovery or a restore has replaced the pair of ${namesOf(retired).join(' and ')}.`,
+      effect,
+      ...absences,
+    ].join(' '),
     advice: `Keep the clients to one cluster, and keep the data of both. ${reason ? `${reason.name} reports: ${reason.witnessReason}.` : "The members' logs say how to go on with either."}`,
     command: checkAgain(facts),
   };
