@@ -1,5 +1,14 @@
 // Real processes as a site for an outage: this build or the last release with --self-heal, or Go etcd.
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import type { OutageSite, Setup } from '@quorate/simulator';
 import { runCommand } from '../../conformance/run-command.ts';
 import { CertificateAuthority } from '../../harness/certificates.ts';
@@ -83,6 +92,11 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
   return {
     outlivesVolume: true,
     cutOffWitness,
+
+    deleteRetiredRecords() {
+      for (const path of globSync(`${ROOT}/witness/*.record`))
+        if (readFileSync(path, 'utf8').includes('"retiredBy"')) rmSync(path);
+    },
     peerUrl: (host) => memberAt(host).peerURL,
     exitedAtMs: (host) => hosts[host]!.exitedAtMs,
     nowMs: () => performance.now(),

@@ -28,6 +28,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   #lastCopy: { readonly hosts: readonly number[]; readonly sinceMs: number } | undefined;
   /** The keys from before a restore of too few members. A recovery of one of those must not discard them in silence. */
   #unrestored: readonly string[] = [];
+  /** The hosts whose volumes hold the last restore, and the key whose deletion it has undone. */
+  #restored: { readonly hosts: Set<number>; readonly key: string } | undefined;
 
   constructor(cluster: Cluster, backup: Snapshot) {
     this.#cluster = cluster;
@@ -68,6 +70,10 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   }
 
   return({ hosts }: Step<Event>): Promise<void> {
+    // Once no volume holds the restore, the acknowledged deletion stands.
+    const restored = this.#restored;
+    for (const host of hosts) if (this.#oldVolumes.has(host)) restored?.hosts.delete(host);
+    if (restored?.hosts.size === 0) this.#cluster.owed.delete(restored.key);
     return this.#cluster.restart(hosts, (host) => this.#oldVolumes.get(host)?.());
   }
 
@@ -106,6 +112,7 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
       omitsWalDir: variant !== '',
       keepsWal: variant === 'without-wal-dir',
     });
+    this.#restored = isDeleted ? { hosts: new Set(hosts), key: keys[0]! } : undefined;
     const isMinority = 2 * hosts.length <= cluster.hosts.length;
     this.#unrestored = isMinority ? cluster.held.flat().filter((key) => cluster.owed.has(key)) : [];
     cluster.owed.clear();

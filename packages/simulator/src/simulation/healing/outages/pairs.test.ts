@@ -49,3 +49,17 @@ test('doctor names a former member that waits behind peer TLS', async () => {
   const runbook = 'cluster 0,1 tls+witness; absent 0 briefly; recover 0; wipe 0,1; return 1';
   assert.equal((await simulate(1030, { settings: { runbook } })).violation, undefined);
 });
+
+test('doctor names the member that waits beside a retired one', async () => {
+  await perform('cut 1 idle; recover 0; wipe 0');
+});
+
+test('old members that come back after a restore are protected once their retired record is deleted', async () => {
+  const { trace } = await perform('wipe 0,1; restore 0,1; return 0,1');
+  assert.match(trace, /has replaced this pair/);
+});
+
+test('a deletion that the holder has acknowledged stands if its peer goes back from a restore to its old volume', async () => {
+  const runbook = 'cluster 0,1 witness; cut 0 idle; absent 1 for-good; restore 1; return 1';
+  assert.equal((await simulate(30_628, { settings: { runbook } })).violation, undefined);
+});

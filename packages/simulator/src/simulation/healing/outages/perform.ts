@@ -87,8 +87,16 @@ export async function performOutage(
   return {
     ...ending,
     writtenAlone: lost.filter((key) => cluster.writtenAlone.has(key)),
-    staysUnprotected: mayRegister && !(await cluster.isProtected(PATIENCE_MS)),
+    staysUnprotected: mayRegister && !(await becomesProtected(cluster)),
   };
+}
+
+/** Old members that serve together again leave their retired record to the operator. */
+async function becomesProtected(cluster: Cluster): Promise<boolean> {
+  if (await cluster.isProtected(PATIENCE_MS)) return true;
+  if (!(await cluster.site.doctor()).includes('old members still serve together')) return false;
+  cluster.site.deleteRetiredRecords();
+  return cluster.isProtected(PATIENCE_MS);
 }
 
 const names = (findings: string, host: number, peerUrl: string): boolean =>

@@ -101,6 +101,8 @@ export function simOutageSite(
       for (const host of hosts) world.witness?.cutOff.add(machines[host]!.node);
     },
 
+    deleteRetiredRecords: () => world.witness?.calm(),
+
     isProtected: async (host) => machines[host]!.node.member?.witnessStatus()?.state === 'protected',
 
     async lease(host, TTL) {

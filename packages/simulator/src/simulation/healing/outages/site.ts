@@ -36,6 +36,8 @@ export interface OutageSite
   partition(hosts: readonly number[]): void;
   /** Makes the witness unreachable for these hosts, until the next call. */
   cutOffWitness(hosts: readonly number[]): void;
+  /** Deletes the witness's records that are marked as retired. */
+  deleteRetiredRecords(): void;
   /** Whether the host reports that either member of its pair would go on without the other. */
   isProtected(host: number): Promise<boolean>;
   /** Writes a key outside the range that `read` returns, with a lease that nobody renews. */
