@@ -178,7 +178,10 @@ test('a setting without an effect says so', () => {
     /unsupported cipher suite "RC4"/,
   );
   assert.match(load(['--trusted-ca-file=ca']).warnings, /2379 is served without TLS/);
-  assert.match(load(['--client-cert-auth']).warnings, /2379 is served without TLS/);
+  assert.match(
+    load(['--client-cert-auth']).warnings,
+    /2379 is served without TLS.*asks nobody for a certificate/,
+  );
   assert.match(load(['--peer-client-cert-auth']).warnings, /2380 is served without TLS/);
   assert.equal(
     read('name: a', ['--data-dir=x'], { ETCD_NAME: 'b' }).warnings,

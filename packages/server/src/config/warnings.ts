@@ -91,7 +91,7 @@ function* tlsWarnings(settings: Settings, config: ServerConfig): Generator<strin
     const verifies = trustedCaFile !== '';
     if (verifies || clientCertAuth || certFile !== '' || auto) {
       for (const { url } of urls.filter((one) => !isTlsUrl(one)))
-        yield `${url} is served without TLS; the ${side} TLS settings do not apply to it`;
+        yield `${url} is served without TLS; the ${side} TLS settings do not apply to it${verifies || clientCertAuth ? ', so it asks nobody for a certificate' : ''}`;
     }
     for (const name of [`${side}-crl-file`, `${side}-cert-allowed-cn`, `${side}-cert-allowed-hostname`]) {
       if (!verifies && settings.isChanged(name))
