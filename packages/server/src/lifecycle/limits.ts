@@ -31,7 +31,7 @@ export const MAX_CALLERS = 1000;
 export const MOVE_WATCH_INTERVAL_MS = 2000;
 /** A process that cannot take its place waits this long for a peer, or for a quorum, before it exits. Each further peer restarts the wait. */
 export const PATIENCE_MS = 30_000;
-/** A member that was added gives its peers this long to respond, once none has responded in the usual time. */
+/** The peers get this long to respond once no running one has responded in the usual time. */
 export const DISTANT_PEER_TIMEOUT_MS = 10_000;
 /** A frozen or unreachable member delays a recovery, and the first start after it, by this much for each request. */
 export const FORMER_PEER_TIMEOUT_MS = 3500;

@@ -28,6 +28,7 @@ import {
   LISTEN_MS,
   MAX_LEARNED_PEERS,
   PATIENCE_MS,
+  SLOW_SURVEY_AFTER_MS,
 } from '../limits.ts';
 import { checkRoomBeside, setAside, watchAbsentFiles } from '../local-data.ts';
 import type { RouteParts, Seeds } from '../parts.ts';
@@ -225,7 +226,9 @@ class Search {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
         targets.push({ role: 'hearsay', urls });
     }
-    const isDistant = wasAdded && previous.length > 0 && !previous.some(isRunning);
+    // Founders mostly wait for hosts that are starting, and short surveys find those sooner.
+    const isPatient = wasAdded || this.#pacer.waitedMs >= SLOW_SURVEY_AFTER_MS;
+    const isDistant = isPatient && previous.length > 0 && !previous.some(isRunning);
     // A sole founder may advertise a URL that leads elsewhere, because nobody dials it.
     const surveyed = await Promise.all(
       (mayReplace || wasAdded || targets.length > 1 ? targets : []).map(async (target): Promise<Peer> => {

@@ -6,7 +6,7 @@ import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { UnusableData } from '../../contracts/healing.ts';
 import { makeDataDirs } from '../../datadir/data-dir.ts';
-import { LISTEN_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
+import { LISTEN_MS, SLOW_SURVEY_AFTER_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
 import { historyOf, memberOf, outcomeOf, peerUrlsOf } from '../testing/fixtures.ts';
 import { added, DAMAGED, HISTORY, KEPT, SET_ASIDE, setUp } from '../testing/survey-world.ts';
 import { homeUrls } from './home.ts';
@@ -170,4 +170,15 @@ test('a waiting member restarts on files that appear, once they have stopped gro
       `${absent} absent, peers ${peers}`,
     );
   }
+});
+
+test('founders that take three seconds to respond found a cluster in the end', async (t) => {
+  const world = setUp(t, { mayReplace: false });
+  world.peersAreEmpty();
+  world.responseMs = 3000;
+  const outcome = world.next();
+  await world.pass(SLOW_SURVEY_AFTER_MS - 1000);
+  assert.match(world.state.reason, /does not respond/);
+  await world.pass(10_000);
+  assert.ok(outcome.value?.settings.origin?.identity?.founding, world.state.reason);
 });

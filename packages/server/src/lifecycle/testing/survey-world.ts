@@ -6,6 +6,7 @@ import { type ClusterMember, foundCluster } from '@quorate/storage';
 import { type MemberStanding, UnusableData } from '../../contracts/healing.ts';
 import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
+import { STANDING_TIMEOUT_MS } from '../../peer/limits.ts';
 import { SurveyRoute } from '../join/survey-route.ts';
 import { LISTEN_MS } from '../limits.ts';
 import { setAsideDirectories } from '../local-data.ts';
@@ -33,6 +34,8 @@ export function setUp(
     refusal: undefined as string | undefined,
     reception: undefined as Reception | undefined,
     isConnected: false,
+    /** A survey with a shorter timeout gets no response. */
+    responseMs: 0,
     isOpen: true,
     witness: undefined as object | undefined,
     ending: new AbortController(),
@@ -41,8 +44,9 @@ export function setUp(
   const find = (id: bigint) => members.find((one) => one.id === id);
   const network: HealNetwork = {
     seeds: async () => ({ ownUrls: peerUrlsOf(1), others: [2, 3].map(peerUrlsOf), plan: PLAN }),
-    async ask(urls) {
+    async ask(urls, timeoutMs = STANDING_TIMEOUT_MS) {
       world.isConnected = true;
+      if (timeoutMs < world.responseMs) return { kind: 'silent', reason: 'no response' };
       return (
         (sharesUrl(urls, own.peerURLs) && !standings.has(1) && world.reception?.standing()) || own.ask(urls)
       );
