@@ -75,10 +75,8 @@ async function check(site: Site, left: Image, now: Moment, earlier: Moment): Pro
   let isComplete = !site.warnings.some((text) => /lost its last entries|later writes are lost/.test(text));
   if (refusal !== undefined) {
     assert.ok(refusal instanceof FatalError && left !== now.image, refusal);
-    const repeated = await site.start([site.subject]).catch((error: Error) => error);
-    assert.ok(repeated instanceof FatalError, 'a refusal is repeated');
-    // The first refusal can come before the peers are up, and then says to start them.
-    const advice = (site.peers.length > 0 ? repeated : refusal).message.split('. ', 2).join('. ');
+    await assert.rejects(site.start([site.subject]), FatalError, 'a refusal is repeated');
+    const advice = refusal.message.split('. ', 2).join('. ');
     const reset = /"etcdutl (record [^"]* --reset)"/.exec(advice)?.[1]?.split(' ');
     if (reset !== undefined && site.peers.length === 0) {
       // The next start judges the other files. A second reset would fail, because the record is no longer damaged.

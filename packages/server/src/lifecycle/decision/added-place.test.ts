@@ -164,7 +164,7 @@ test('a member that lost its data is not told to remove itself from a cluster wi
   respond(listing([...others, started], { hasQuorum: false }));
   await assert.rejects(
     found(),
-    /has no quorum.*etcdutl recover.*Only once it has a quorum, replace this one/,
+    /has no quorum.*etcdutl recover.*Once it has a quorum, start this member again/,
   );
 });
 

@@ -4,7 +4,6 @@ import { voteAmong } from '@quorate/admin/voters';
 import { coverageMark, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { hasStarted, sharesUrl } from '../../datadir/evidence/authority.ts';
-import { replacementAdvice } from '../../state/membership/replacement.ts';
 import {
   clusterVersionText,
   compareVersions,
@@ -153,7 +152,7 @@ function unconfirmed(
   const vote = voteAmong(voters.length);
   if (vote.isWonBy(confirming)) return undefined;
   const problem = `member ${hex64(place.id)} has been started before, and only ${confirming} of the ${vote.needed} required peers confirmed its membership`;
-  return refuseLostData(seen, via, (lead) => `${problem}. ${replacementAdvice(place.id, lead)}`);
+  return refuseLostData(seen, via, place.id, problem);
 }
 
 function incompatible(

@@ -110,9 +110,9 @@ test('an emptied member of a pair is told its cure by what the other one has lea
     const other = member({ members: named('a', 'b'), hasQuorum: false, ...fields });
     return outcome(seeing(other, silent, { ...DEFAULTS, ...rest }));
   };
-  assert.match(judge({}), /^wait.*its data is gone.*no quorum/);
+  assert.match(judge({}), /^wait.*no quorum yet.*30 s/);
+  assert.doesNotMatch(judge({}), /recover|remove/);
   assert.match(judge({ isAlone: true, hasQuorum: true }), /^exit.*otherwise replace it/);
-  assert.match(judge({ waitsForHolder: plan.local.id }), /^wait.*only copy of acknowledged writes/);
   assert.match(
     judge({ waitsForHolder: plan.local.id }, { hasWaited: true }),
     /^exit.*only copy of acknowledged writes/,
@@ -122,6 +122,10 @@ test('an emptied member of a pair is told its cure by what the other one has lea
 test('a replacement that loses its data too is told to remove its own ID, not the founding one', () => {
   const members = started.map((one) => (one.name === 'a' ? { ...one, id: 0xbeen } : one));
   assert.match(outcome(seeing(member({ members }), silent, DEFAULTS)), /^exit.*member remove bee"/);
+  assert.match(
+    outcome(seeing(member({ members, hasQuorum: false }), silent, DEFAULTS)),
+    /^wait.*has lost its data/,
+  );
   const added = members.map((one) => (one.name === 'a' ? { ...one, clientURLs: [] } : one));
   assert.match(
     outcome(seeing(member({ members: added }), silent, DEFAULTS)),
@@ -134,16 +138,13 @@ test('a member whose data is gone is told to replace itself only through a quoru
     outcome(seeing(member(), silent, DEFAULTS)),
     /^exit.*otherwise replace it: run "etcdctl member remove/,
   );
-  const stuck = member({ hasQuorum: false });
-  const lost = member({ hasQuorum: false, sickCauses: ['files-lost'] });
-  for (const hasWaited of [false, true]) {
-    const said = outcome(seeing(stuck, silent, { ...DEFAULTS, hasWaited }));
-    const urged = outcome(seeing(lost, silent, { ...DEFAULTS, hasWaited }));
-    for (const verdict of [said, urged]) assert.match(verdict, hasWaited ? /^exit/ : /^wait/);
-    assert.match(
-      said,
-      /Mount its volume.*has no quorum\. Start its other members.*Only once it has a quorum.*member remove/,
-    );
-    assert.match(urged, /save a snapshot of each now/);
-  }
+  const judge = (fields: Partial<MemberStanding> = {}): string =>
+    outcome(seeing(member({ hasQuorum: false, ...fields }), silent, { ...DEFAULTS, hasWaited: true }));
+  assert.match(
+    judge(),
+    /^exit.*Mount its volume.*has no quorum\. Start its other members.*start this member again$/,
+  );
+  // A recovery removes this member, so the command would fail afterwards.
+  assert.doesNotMatch(judge(), /member remove/);
+  assert.match(judge({ sickCauses: ['files-lost'] }), /^exit.*save a snapshot of each now/);
 });

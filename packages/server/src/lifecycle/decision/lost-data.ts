@@ -3,6 +3,8 @@ import { hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
+import { replacementAdvice } from '../../state/membership/replacement.ts';
+import { PATIENCE_MS } from '../limits.ts';
 import {
   type Decision,
   exit,
@@ -26,23 +28,20 @@ export function formerIdentities(seen: Observation, members: readonly ClusterMem
   return namesakes.length === 1 && name !== DEFAULT_NAME ? namesakes : [];
 }
 
-/**
- * Refuses a member that has lost its data. The steps of a replacement change the membership, so they need a quorum.
- * @param reasonWith puts the lead before those steps
- */
-export function refuseLostData(
-  seen: Observation,
-  via: RunningPeer,
-  reasonWith: (lead: string) => string,
-): Decision {
+/** Refuses the member `id`, which has lost its data. The steps of a replacement change the membership, so they need a quorum. */
+export function refuseLostData(seen: Observation, via: RunningPeer, id: bigint, problem: string): Decision {
+  const { clusterId } = via.standing;
   const mount = 'Mount its volume if that is missing';
-  if (withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId))
-    return exit(reasonWith(`${mount}; otherwise replace it`));
+  if (withQuorum(seen.peers).some(({ standing }) => standing.clusterId === clusterId))
+    return exit(`${problem}. ${replacementAdvice(id, `${mount}; otherwise replace it`)}`);
   // Peers that have just started may still elect a leader, or take the witness's record.
-  const reason = reasonWith(
-    `${mount}. Its ${noQuorum(seen, via)}. Only once it has a quorum, replace this one`,
+  if (seen.hasWaited !== true)
+    return wait(
+      `cluster ${hex64(clusterId)} at ${via.urls} has no quorum yet. This member has lost its data, and gives the others ${PATIENCE_MS / 1000} s to reach one before it names the cure. ${mount}`,
+    );
+  return exit(
+    `${problem}. ${mount}. Its ${noQuorum(seen, via)}. Once it has a quorum, start this member again`,
   );
-  return seen.hasWaited === true ? exit(reason) : wait(reason);
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

@@ -14,7 +14,7 @@ import {
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
-import { duplicate, lostData, setUrlBack } from '../../state/membership/wrong-history.ts';
+import { describeLostData, duplicate, setUrlBack } from '../../state/membership/wrong-history.ts';
 import { addOwnPlace, takeAddedPlace } from './added-place.ts';
 import { formerIdentities, noQuorum, refuseLostData } from './lost-data.ts';
 import {
@@ -125,20 +125,20 @@ function keepIdentity(seen: Observation, others: readonly Peer[], quorate: reado
   if (typeof plan === 'string') return wait(plan);
   const { id } = plan.local;
   const running = others.filter(isRunning);
-  const ownIn = ({ standing }: RunningPeer) => standing.members.find((member) => member.id === id);
-  const knowing = running.find(({ standing }) =>
-    standing.members.some((one) => one.id === id && hasStarted(one)),
-  );
-  if (knowing !== undefined) return refuseLostData(seen, knowing, (lead) => lostData(id, lead).message);
+  const isAtOwnUrl = ({ peerURLs }: ClusterMember) => sharesUrl(peerURLs, ownUrlsOf(seen));
+  for (const peer of running) {
+    const { clusterId, members } = peer.standing;
+    const isOwn = (one: ClusterMember) => one.id === id || (clusterId === plan.clusterId && isAtOwnUrl(one));
+    const former = members.filter(isOwn).find(hasStarted);
+    if (former !== undefined) return refuseLostData(seen, peer, former.id, describeLostData(former.id));
+  }
   // Without a quorum the list may be outdated, and empty members might outvote those that have the data.
   const via = quorate.find(({ standing }) => standing.clusterId === plan.clusterId);
   if (via !== undefined) {
-    const place = ownIn(via);
+    const place = via.standing.members.find((one) => one.id === id);
     // It starts with an empty log. The founding entries would match those of a restored cluster, which would then send no snapshot.
     if (place !== undefined) return { action: 'take place', via, place };
-    const successor = via.standing.members.find(({ peerURLs }) => sharesUrl(peerURLs, ownUrlsOf(seen)));
-    if (successor !== undefined && hasStarted(successor))
-      return refuseLostData(seen, via, (lead) => lostData(successor.id, lead).message);
+    const successor = via.standing.members.find(isAtOwnUrl);
     const reason = successor
       ? `member ${hex64(successor.id)} has been added at ${successor.peerURLs}. To take its place, start this member with --initial-cluster-state existing`
       : `member ${hex64(id)} has been permanently removed from the cluster at ${via.urls}. ${JOIN_INSTEAD}`;

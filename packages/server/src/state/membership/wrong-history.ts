@@ -105,11 +105,12 @@ export function forked(peers: readonly bigint[], rescue: string): WrongHistoryEr
   );
 }
 
-export function lostData(id: bigint, lead?: string): WrongHistoryError {
-  return new WrongHistoryError(
-    'lost-data',
-    `member ${hex64(id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(id, lead)}`,
-  );
+export function describeLostData(id: bigint): string {
+  return `member ${hex64(id)} has already been bootstrapped, but its data is gone`;
+}
+
+export function lostData(id: bigint): WrongHistoryError {
+  return new WrongHistoryError('lost-data', `${describeLostData(id)}. ${replacementAdvice(id)}`);
 }
 
 export function duplicate(id: bigint): WrongHistoryError {
