@@ -110,7 +110,7 @@ test('an emptied member of a pair is told its cure by what the other one has lea
     const other = member({ members: named('a', 'b'), hasQuorum: false, ...fields });
     return outcome(seeing(other, silent, { ...DEFAULTS, ...rest }));
   };
-  assert.match(judge({}), /^wait.*no quorum yet.*30 s/);
+  assert.match(judge({}), /^wait.*30 s to reach a quorum/);
   assert.doesNotMatch(judge({}), /recover|remove/);
   assert.match(judge({ isAlone: true, hasQuorum: true }), /^exit.*otherwise replace it/);
   assert.match(
@@ -144,6 +144,8 @@ test('a member whose data is gone is told to replace itself only through a quoru
     judge(),
     /^exit.*Mount its volume.*has no quorum\. Start its other members.*start this member again$/,
   );
+  const other = member({ clusterId: 7n, members: named('c') });
+  assert.match(outcome(seeing(member({ hasQuorum: false }), other, DEFAULTS)), /^wait/);
   // A recovery removes this member, so the command would fail afterwards.
   assert.doesNotMatch(judge(), /member remove/);
   assert.match(judge({ sickCauses: ['files-lost'] }), /^exit.*save a snapshot of each now/);

@@ -7,17 +7,16 @@ import { replacementAdvice } from '../../state/membership/replacement.ts';
 import { PATIENCE_MS } from '../limits.ts';
 import {
   type Decision,
-  exit,
   isRunning,
   type Observation,
   ownUrlsOf,
   type RunningPeer,
-  wait,
   withQuorum,
 } from './observation.ts';
 
 /** The name of members that were given none. It identifies nobody. */
 const DEFAULT_NAME = 'default';
+const MOUNT = 'Mount its volume if that is missing';
 
 /** The members with this one's peer URL or, if it has moved, the only one with its name. */
 export function formerIdentities(seen: Observation, members: readonly ClusterMember[]): ClusterMember[] {
@@ -30,18 +29,26 @@ export function formerIdentities(seen: Observation, members: readonly ClusterMem
 
 /** Refuses the member `id`, which has lost its data. The steps of a replacement change the membership, so they need a quorum. */
 export function refuseLostData(seen: Observation, via: RunningPeer, id: bigint, problem: string): Decision {
-  const { clusterId } = via.standing;
-  const mount = 'Mount its volume if that is missing';
-  if (withQuorum(seen.peers).some(({ standing }) => standing.clusterId === clusterId))
-    return exit(`${problem}. ${replacementAdvice(id, `${mount}; otherwise replace it`)}`);
-  // Peers that have just started may still elect a leader, or take the witness's record.
-  if (seen.hasWaited !== true)
-    return wait(
-      `cluster ${hex64(clusterId)} at ${via.urls} has no quorum yet. This member has lost its data, and gives the others ${PATIENCE_MS / 1000} s to reach one before it names the cure. ${mount}`,
+  if (!withQuorum(seen.peers).some(({ standing }) => standing.clusterId === via.standing.clusterId))
+    return awaitQuorum(
+      seen,
+      `${problem}. ${MOUNT}. Its ${noQuorum(seen, via)}. Once it has a quorum, start this member again`,
     );
-  return exit(
-    `${problem}. ${mount}. Its ${noQuorum(seen, via)}. Once it has a quorum, start this member again`,
-  );
+  const reason = `${problem}. ${replacementAdvice(id, `${MOUNT}; otherwise replace it`)}`;
+  return { action: 'exit', reason, lostData: reason };
+}
+
+/** Peers that have just started may still elect a leader, or take the witness's record. */
+function awaitQuorum(seen: Observation, lostData: string): Decision {
+  if (seen.hasWaited === true) return { action: 'exit', reason: lostData, lostData };
+  const reason = `this member has lost its data, and gives the others ${PATIENCE_MS / 1000} s to reach a quorum before it names the cure. ${MOUNT}`;
+  return { action: 'wait', reason, lostData };
+}
+
+/** A refusal stands when the peer that caused it falls silent. Only another refusal, or a place that the peers confirm, replaces it. */
+export function keepRefusal(seen: Observation, decision: Decision): Decision {
+  const isSettled = decision.action === 'take place' || decision.action === 'exit' || 'lostData' in decision;
+  return seen.lostData === undefined || isSettled ? decision : awaitQuorum(seen, seen.lostData);
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

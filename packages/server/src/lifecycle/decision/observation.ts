@@ -79,6 +79,8 @@ export interface Observation extends Permits {
   readonly hasListened: boolean;
   /** Whether the peers have had time to elect a leader since the last of them began to respond. */
   readonly hasWaited?: boolean;
+  /** The last refusal because a peer had listed this member as started. */
+  readonly lostData?: string | undefined;
   readonly archive: 'unknown' | 'empty' | 'holds data';
 }
 
@@ -112,8 +114,13 @@ export type Decision =
   | { readonly action: 'restart'; readonly proof?: Step }
   | { readonly action: 'inspect archive' }
   | { readonly action: 'survey again' }
-  | { readonly action: 'wait'; readonly reason: string; readonly keepsWritesBeyond?: string }
-  | { readonly action: 'exit'; readonly reason: string };
+  | {
+      readonly action: 'wait';
+      readonly reason: string;
+      readonly keepsWritesBeyond?: string;
+      readonly lostData?: string;
+    }
+  | { readonly action: 'exit'; readonly reason: string; readonly lostData?: string };
 
 export const AGAIN: Decision = { action: 'survey again' };
 export const wait = (reason: string): Decision => ({ action: 'wait', reason });

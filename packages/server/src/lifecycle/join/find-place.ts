@@ -104,6 +104,7 @@ class Search {
   /** The most peers that have run at once, and how long this member had waited by then. */
   #mostRunning = { count: 0, atMs: 0 };
   #keepsWritesBeyond: string | undefined;
+  #lostData: Observation['lostData'];
   /** The last writes in this member's WAL. They are read once, and only if a peer has reported a recovery. */
   #log: Pick<Observation, 'writes'> | undefined;
 
@@ -131,7 +132,7 @@ class Search {
         return {
           kind: 'waiting',
           token: this.#token,
-          founds: typeof plan === 'string' ? undefined : plan.clusterId,
+          founds: typeof plan === 'string' || this.#lostData !== undefined ? undefined : plan.clusterId,
           ...(this.#keepsWritesBeyond !== undefined && { keepsWritesBeyond: this.#keepsWritesBeyond }),
         };
       },
@@ -280,6 +281,7 @@ class Search {
       formerId: this.#stored?.memberId,
       isJoining: isJoining(this.#parts),
       hasWaited: this.#pacer.waitedMs - this.#mostRunning.atMs >= PATIENCE_MS,
+      lostData: this.#lostData,
       dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
@@ -303,6 +305,7 @@ class Search {
   }
 
   async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
+    if ('lostData' in decision) this.#lostData = decision.lostData;
     switch (decision.action) {
       case 'found':
         this.#parts.logger.info('founding a new cluster', {

@@ -6,9 +6,9 @@ import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { UnusableData } from '../../contracts/healing.ts';
 import { makeDataDirs } from '../../datadir/data-dir.ts';
-import { LISTEN_MS, SLOW_SURVEY_AFTER_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
-import { historyOf, memberOf, outcomeOf, peerUrlsOf } from '../testing/fixtures.ts';
-import { added, DAMAGED, HISTORY, KEPT, SET_ASIDE, setUp } from '../testing/survey-world.ts';
+import { LISTEN_MS, PATIENCE_MS, SLOW_SURVEY_AFTER_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
+import { historyOf, memberOf, outcomeOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
+import { added, DAMAGED, HISTORY, KEPT, PLAN, SET_ASIDE, setUp } from '../testing/survey-world.ts';
 import { homeUrls } from './home.ts';
 import { isJoining, knownPeers } from './known-peers.ts';
 
@@ -181,4 +181,21 @@ test('founders that take three seconds to respond found a cluster in the end', a
   assert.match(world.state.reason, /does not respond/);
   await world.pass(10_000);
   assert.ok(outcome.value?.settings.origin?.identity?.founding, world.state.reason);
+});
+
+test('a member that a peer has listed as started founds nothing after that peer has stopped', async (t) => {
+  for (const isInvited of [false, true]) {
+    const world = setUp(t, { mayReplace: false });
+    const members = PLAN.members.map((one) => ({ ...one, clientURLs: ['client'] }));
+    world.standings.set(3, standingOf(members, { clusterId: PLAN.clusterId, hasQuorum: false }));
+    const outcome = world.next();
+    await world.pass(1000);
+    const own = world.reception!.standing();
+    assert.ok(own.kind === 'waiting' && own.founds === undefined);
+    world.peersAreEmpty();
+    const founder = { clusterId: PLAN.clusterId, isPristine: true, foundedWith: [own.token] };
+    if (isInvited) world.standings.set(2, standingOf(PLAN.members, founder));
+    await world.pass(PATIENCE_MS + 10_000);
+    assert.match(String(outcome.error), /its data is gone/);
+  }
 });
