@@ -161,9 +161,9 @@ test('a retired pair is the one finding, and critical whether or not its members
     retired('b', { ...NO_LEADER, ...lacks('a') }),
   ] as const;
   for (const [members, effect] of [
-    [[retired('a'), retired('b')], /the pair of a and b\..*still serve together/],
+    [[retired('a'), retired('b')], /according to a and b\..*still serve together/],
     [apart, /Neither old member serves alone/],
-    [[apart[0], down('b')], /Neither old member serves alone\. b is down/],
+    [[apart[0], down('b')], /according to a\. Neither old member serves alone\. b is down/],
   ] as const) {
     const { summary, checks, text } = examine(...members);
     assert.deepEqual(checks, ['critical pair-retired']);

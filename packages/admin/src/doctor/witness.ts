@@ -82,7 +82,7 @@ export function* checkRetirement(facts: ClusterFacts, absences: readonly string[
     severity: 'critical',
     members: namesOf(retired),
     problem: [
-      `A recovery or a restore has replaced the pair of ${namesOf(retired).join(' and ')}.`,
+      `A recovery or a restore has replaced this pair, according to ${namesOf(retired).join(' and ')}.`,
       effect,
       ...absences,
     ].join(' '),
