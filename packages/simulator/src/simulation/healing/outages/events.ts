@@ -70,10 +70,6 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   }
 
   return({ hosts }: Step<Event>): Promise<void> {
-    // Once no volume holds the restore, the acknowledged deletion stands.
-    const restored = this.#restored;
-    for (const host of hosts) if (this.#oldVolumes.has(host)) restored?.hosts.delete(host);
-    if (restored?.hosts.size === 0) this.#cluster.owed.delete(restored.key);
     return this.#cluster.restart(hosts, (host) => this.#oldVolumes.get(host)?.());
   }
 
@@ -151,5 +147,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
     held[host] = keys;
     const left = new Set(held.flat());
     for (const key of before) if (!left.has(key)) this.destroyed.add(key);
+    // Once no volume holds the restore, the acknowledged deletion stands.
+    const restored = this.#restored;
+    if (restored?.hosts.delete(host) && restored.hosts.size === 0) this.#cluster.owed.delete(restored.key);
   }
 }

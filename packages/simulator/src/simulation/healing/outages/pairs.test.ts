@@ -51,7 +51,8 @@ test('doctor names a former member that waits behind peer TLS', async () => {
 });
 
 test('doctor names the member that waits beside a retired one', async () => {
-  await perform('cut 1 idle; recover 0; wipe 0');
+  const { trace } = await perform('unreachable 1; cut 1 idle; recover 0; unreachable 0; wipe 0');
+  assert.match(trace, /according to m1\..*m0 is running, but waiting/);
 });
 
 test('old members that come back after a restore are protected once their retired record is deleted', async () => {
@@ -59,7 +60,9 @@ test('old members that come back after a restore are protected once their retire
   assert.match(trace, /has replaced this pair/);
 });
 
-test('a deletion that the holder has acknowledged stands if its peer goes back from a restore to its old volume', async () => {
-  const runbook = 'cluster 0,1 witness; cut 0 idle; absent 1 for-good; restore 1; return 1';
-  assert.equal((await simulate(30_628, { settings: { runbook } })).violation, undefined);
+test('an acknowledged deletion stands once the only restored volume is gone', async () => {
+  for (const end of ['return 1', 'wipe 1']) {
+    const runbook = `cluster 0,1 witness; cut 0 idle; absent 1 for-good; restore 1; ${end}`;
+    assert.equal((await simulate(30_628, { settings: { runbook } })).violation, undefined);
+  }
 });

@@ -87,14 +87,18 @@ export async function performOutage(
   return {
     ...ending,
     writtenAlone: lost.filter((key) => cluster.writtenAlone.has(key)),
-    staysUnprotected: mayRegister && !(await becomesProtected(cluster)),
+    staysUnprotected: mayRegister && !(await becomesProtected(cluster, steps)),
   };
 }
 
 /** Old members that serve together again leave their retired record to the operator. */
-async function becomesProtected(cluster: Cluster): Promise<boolean> {
+async function becomesProtected(cluster: Cluster, steps: readonly { verb: string }[]): Promise<boolean> {
   if (await cluster.isProtected(PATIENCE_MS)) return true;
-  if (!(await cluster.site.doctor()).includes('old members still serve together')) return false;
+  const hasOldVolumes = /(recover|restore).*return|cut.*(recover|restore)/.test(
+    steps.map(({ verb }) => verb).join(),
+  );
+  if (!hasOldVolumes || !(await cluster.site.doctor()).includes('old members still serve together'))
+    return false;
   cluster.site.deleteRetiredRecords();
   return cluster.isProtected(PATIENCE_MS);
 }
