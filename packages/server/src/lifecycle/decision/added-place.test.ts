@@ -192,6 +192,19 @@ test('a member that lost its data gives each peer that starts the time to elect 
   await assert.rejects(searching, /otherwise replace it/);
 });
 
+test('a member that lost its data waits through the silence of its peer, and rejoins once a majority confirms it', async (t) => {
+  const { search, respond, pass } = setUp(t);
+  const electing = listing([...others, started], { hasQuorum: false });
+  respond(electing);
+  const outcome = outcomeOf(search());
+  for (const peers of [[electing], [], [electing, electing]]) {
+    assert.ok(!outcome.isSettled);
+    respond(...peers);
+    await pass(3000);
+  }
+  assert.equal(outcome.value?.identity?.memberId, 7n);
+});
+
 test('a peer that keeps restarting does not make a member that lost its data wait for ever', async (t) => {
   const { search, respond, pass } = setUp(t, { configured: [2] });
   const electing = listing([...others, started], { hasQuorum: false });

@@ -47,8 +47,12 @@ function awaitQuorum(seen: Observation, lostData: string): Decision {
 
 /** A refusal stands when the peer that caused it falls silent. Only another refusal, or a place that the peers confirm, replaces it. */
 export function keepRefusal(seen: Observation, decision: Decision): Decision {
-  const isSettled = decision.action === 'take place' || decision.action === 'exit' || 'lostData' in decision;
-  return seen.lostData === undefined || isSettled ? decision : awaitQuorum(seen, seen.lostData);
+  const { lostData } = seen;
+  const { action } = decision;
+  if (lostData === undefined || action === 'take place' || action === 'exit' || 'lostData' in decision)
+    return decision;
+  // If every peer is empty by now, no quorum is coming.
+  return action === 'wait' ? awaitQuorum(seen, lostData) : { action: 'exit', reason: lostData };
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

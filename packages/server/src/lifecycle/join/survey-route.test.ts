@@ -6,7 +6,7 @@ import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { UnusableData } from '../../contracts/healing.ts';
 import { makeDataDirs } from '../../datadir/data-dir.ts';
-import { LISTEN_MS, PATIENCE_MS, SLOW_SURVEY_AFTER_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
+import { LISTEN_MS, SLOW_SURVEY_AFTER_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
 import { historyOf, memberOf, outcomeOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
 import { added, DAMAGED, HISTORY, KEPT, PLAN, SET_ASIDE, setUp } from '../testing/survey-world.ts';
 import { homeUrls } from './home.ts';
@@ -195,7 +195,7 @@ test('a member that a peer has listed as started founds nothing after that peer 
     world.peersAreEmpty();
     const founder = { clusterId: PLAN.clusterId, isPristine: true, foundedWith: [own.token] };
     if (isInvited) world.standings.set(2, standingOf(PLAN.members, founder));
-    await world.pass(PATIENCE_MS + 10_000);
+    await world.pass(5000);
     assert.match(String(outcome.error), /its data is gone/);
   }
 });
