@@ -131,7 +131,9 @@ test('dump-logs runs a batch file as its stream decoder', async () => {
     "require('readline').createInterface(process.stdin).on('line', () => console.log('OK|' + process.argv[2]));",
   );
   writeFileSync(join(tools, 'decode.cmd'), `@"${process.execPath}" decode.cjs %*\r\n`);
-  assert.match(await run('etcdutl', 'dump-logs', '--stream-decoder=decode a&b', 'a.etcd'), /\tOK\ta&b$/m);
+  // The last snapshot may cover every entry.
+  const flags = ['--start-index=1', '--stream-decoder=decode a&b'];
+  assert.match(await run('etcdutl', 'dump-logs', ...flags, 'a.etcd'), /\tOK\ta&b$/m);
 });
 
 test('watch and exec-watch pass keys and values to a batch file as text', async () => {
