@@ -17,8 +17,8 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   mutation(
     'empty members found a cluster without asking',
     'lifecycle/decision/without-data',
-    'const ownIn =',
-    "if (true) return { action: 'found', cluster: plan, foundedWith: [] }; const ownIn =",
+    'const isAtOwnUrl =',
+    "if (true) return { action: 'found', cluster: plan, foundedWith: [] }; const isAtOwnUrl =",
     'found 0,1,2; wipe 1,2 offline',
   ),
   mutation(
