@@ -27,7 +27,8 @@ const PORT = Number(process.env['BENCH_PORT'] ?? 27_100);
 const HELP = `Usage: npm run bench -- [SECTION...] [OPTION...]
 
 Sections: ${sections.map(({ id, onDemand }) => (onDemand ? `${id}*` : id)).join(', ')}
-Those marked * run only when named. New rounds are added to the stored rounds of the same product code.
+Those marked * run only when named. New rounds are added to the stored rounds of the same product code, if the machine is the same.
+The section kubernetes needs kube-apiserver. The first run fetches the Node.js of the download.
 
   --seconds S, --rounds R   Length of a timed run (2), and number of rounds (${MIN_ROUNDS})
   --show                    Print every stored figure of the sections without measuring

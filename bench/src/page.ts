@@ -33,17 +33,10 @@ The rows with one client vary most, because a virtual machine's speed can change
 by enough to reverse these rows. A busy host also wakes idle
 cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
-The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run fetches the Node.js
-of the download. Most sections take 3 to 30 minutes, and \`incidents\` takes 50. \`--help\` lists further sections, such as those for distant sites, noisy neighbours and a store's history.
+\`npm run bench -- SECTION...\` measures, and regenerates this page, the plots and the README's table. It needs Linux and \`go\`, and \`v2\` needs etcd 3.4.
+Most sections take 2 to 20 minutes, and \`incidents\` takes 50. \`--show\` prints every stored figure, and \`--help\` lists the other sections and options.
 
-| Command, on Linux | Effect |
-|---|---|
-| \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page, the plots and the README's table. On another machine than the one below, it saves only the rounds of changed code. |
-| \`npm run bench -- SECTION... --no-write\` | Measures, and saves nothing. |
-| \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
-| \`npm run bench -- --show\` | Prints every stored figure, including those that this page omits. |
-
-The table gives each section's number of rounds in parentheses. Compare absolute figures only within a section, because the machines differ.`;
+The table gives each section's number of rounds in parentheses. Compare absolute figures only within a section.`;
 
 type Measured = readonly [id: string, SectionResult];
 

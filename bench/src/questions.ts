@@ -81,8 +81,7 @@ is a wait for its election timer, so on a slow or throttled CPU it starts sooner
   {
     title: 'Commands and the JSON gateway',
     text: `Each system's own \`etcdctl\` and \`etcdutl\` work on one plaintext member, which has 100 000 keys unless the row says otherwise. A watch is timed until its last event.
-The gateway's lists have 10 000 keys. The compacted store has 20 000 keys of 256 bytes, which were written four times.
-The section \`interfaces\` also times the other commands, WebSocket, the proxies, the client, \`startMember\` and the console, on up to a million keys.`,
+The gateway's lists have 10 000 keys. The compacted store has 20 000 keys of 256 bytes, which were written four times.`,
     layout: 'figures',
     figures: [
       ['commands', /^commands-1kb:/, '$ (1 KB values)'],
