@@ -51,7 +51,7 @@ export function keepRefusal(seen: Observation, decision: Decision): Decision {
   const { action } = decision;
   if (lostData === undefined || action === 'take place' || action === 'exit' || 'lostData' in decision)
     return decision;
-  // If every peer is empty by now, no quorum is coming.
+  // Its peers would found a cluster with it by now, so no quorum is coming.
   return action === 'wait' ? awaitQuorum(seen, lostData) : { action: 'exit', reason: lostData };
 }
 
