@@ -7,6 +7,7 @@ import { replacementAdvice } from '../../state/membership/replacement.ts';
 import { PATIENCE_MS } from '../limits.ts';
 import {
   type Decision,
+  exit,
   isRunning,
   type Observation,
   ownUrlsOf,
@@ -52,7 +53,7 @@ export function keepRefusal(seen: Observation, decision: Decision): Decision {
   if (lostData === undefined || action === 'take place' || action === 'exit' || 'lostData' in decision)
     return decision;
   // Its peers would found a cluster with it by now, so no quorum is coming.
-  return action === 'wait' ? awaitQuorum(seen, lostData) : { action: 'exit', reason: lostData };
+  return action === 'wait' ? awaitQuorum(seen, lostData) : exit(lostData);
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
