@@ -9,6 +9,7 @@ import {
   type Decision,
   exit,
   isRunning,
+  isSelf,
   type Observation,
   ownUrlsOf,
   type RunningPeer,
@@ -52,8 +53,9 @@ export function keepRefusal(seen: Observation, decision: Decision): Decision {
   const { action } = decision;
   if (lostData === undefined || action === 'take place' || action === 'exit' || 'lostData' in decision)
     return decision;
-  // Its peers would found a cluster with it by now, so no quorum is coming.
-  return action === 'wait' ? awaitQuorum(seen, lostData) : exit(lostData);
+  // No quorum is coming if the peers are all empty by now, or would found a cluster with this member.
+  const isDeserted = seen.peers.every((peer) => isSelf(seen, peer) || peer.standing.kind === 'waiting');
+  return action === 'wait' && !isDeserted ? awaitQuorum(seen, lostData) : exit(lostData);
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

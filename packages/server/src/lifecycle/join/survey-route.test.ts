@@ -199,3 +199,15 @@ test('a member that a peer has listed as started founds nothing after that peer 
     assert.match(String(outcome.error), /its data is gone/);
   }
 });
+
+test('a refused member exits at once when all its peers are empty, even if they refuse to found too', async (t) => {
+  const world = setUp(t, { mayReplace: false });
+  const members = PLAN.members.map((one) => ({ ...one, clientURLs: ['client'] }));
+  world.standings.set(3, standingOf(members, { clusterId: PLAN.clusterId, hasQuorum: false }));
+  const outcome = world.next();
+  await world.pass(1000);
+  world.peersAreEmpty();
+  world.standings.set(2, { kind: 'waiting', token: '2', founds: undefined });
+  await world.pass(5000);
+  assert.match(String(outcome.error), /its data is gone/);
+});
