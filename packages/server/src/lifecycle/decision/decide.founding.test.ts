@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberStanding } from '../../contracts/healing.ts';
+import type { MemberStanding, Standing } from '../../contracts/healing.ts';
 import { historyOf } from '../testing/fixtures.ts';
 import {
   DEFAULTS,
@@ -149,4 +149,17 @@ test('a member whose data is gone is told to replace itself only through a quoru
   // A recovery removes this member, so the command would fail afterwards.
   assert.doesNotMatch(judge(), /member remove/);
   assert.match(judge({ sickCauses: ['files-lost'] }), /^exit.*save a snapshot of each now/);
+});
+
+test('a refusal ends its wait beside empty peers, but not beside a survivor that is starting', () => {
+  const judge = (c: Standing): string => {
+    const refused = { kind: 'waiting', token: 'b', founds: undefined } as const;
+    const seen = seeing(refused, c, { ...DEFAULTS, lostData: 'its data is gone' });
+    // It need not reach its own URL.
+    const peers = seen.peers.map((peer) => (peer.role === 'own' ? { ...peer, standing: silent } : peer));
+    return outcome({ ...seen, peers });
+  };
+  assert.equal(judge(empty('c')), 'exit: its data is gone');
+  for (const fields of [{ isRestored: true }, { recovery: { historyId: 'c' } as never }])
+    assert.match(judge({ kind: 'waiting', token: 'c', founds: undefined, ...fields }), /^wait/);
 });

@@ -12,6 +12,7 @@ import {
   isSelf,
   type Observation,
   ownUrlsOf,
+  type Peer,
   type RunningPeer,
   withQuorum,
 } from './observation.ts';
@@ -54,8 +55,13 @@ export function keepRefusal(seen: Observation, decision: Decision): Decision {
   if (lostData === undefined || action === 'take place' || action === 'exit' || 'lostData' in decision)
     return decision;
   // No quorum is coming if the peers are all empty by now, or would found a cluster with this member.
-  const isDeserted = seen.peers.every((peer) => isSelf(seen, peer) || peer.standing.kind === 'waiting');
+  const isDeserted = seen.peers.every((peer) => isSelf(seen, peer) || isEmpty(peer));
   return action === 'wait' && !isDeserted ? awaitQuorum(seen, lostData) : exit(lostData);
+}
+
+/** A recovered or restored member also waits while it starts. */
+function isEmpty({ standing }: Peer): boolean {
+  return standing.kind === 'waiting' && standing.recovery === undefined && standing.isRestored !== true;
 }
 
 export function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
