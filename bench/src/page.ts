@@ -20,23 +20,21 @@ share one machine, so throughput mostly reflects CPU cost. With many cores, Go e
 
 Figures are medians of the rounds, with their range. The plots show how many times better one system was. In the tables, a ratio
 is Quorate ÷ Go etcd within one round. It is **bold** if Go etcd was better in every round.
-If the rounds disagree, it is "about equal" when its median is within 15 % of 1, and otherwise it "varies".
-Even under the same conditions, one round in three falls outside the range of five others.`;
+If the rounds disagree, it is "about equal" when its median is within 15 % of 1, and otherwise it "varies".`;
 
 const METHOD = `## Method
 
 In a round, the two systems run a workload one after the other, each on new members on loopback, with fsync enabled. They take turns to go first.
-A run has five rounds by default, and adds them to the rounds of the same product code in \`bench/results.json\`. Clients wait for each response,
+\`bench/results.json\` has every round. Clients wait for each response,
 except at a steady rate, where a request is timed from its scheduled start.
 
-The rows with one client vary most, because a virtual machine's speed can change between the two turns of a round,
-by enough to reverse these rows. A busy host also wakes idle
-cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
+The rows with one client vary most, because a virtual machine's speed changes between the turns of a round.
+Each round records its steal time: the share of CPU time that the host withheld.
 
 \`npm run bench -- SECTION...\` measures, and regenerates this page, the plots and the README's table. It needs Linux and \`go\`, and \`v2\` needs etcd 3.4.
 Most sections take 2 to 20 minutes, and \`incidents\` takes 50. \`--show\` prints every stored figure, and \`--help\` lists the other sections and options.
 
-The table gives each section's number of rounds in parentheses. Compare absolute figures only within a section.`;
+Compare absolute figures only within a section.`;
 
 type Measured = readonly [id: string, SectionResult];
 
@@ -95,7 +93,7 @@ function conditions(measured: readonly Measured[]): string {
     const dates = new Set(here.map(([, { date }]) => date).sort());
     return [setup, [...dates].join(', '), here.map(sectionLabel).join(', ')];
   });
-  return table(['Builds', 'Machine', 'Date', 'Sections'], rows);
+  return table(['Builds', 'Machine', 'Date', 'Sections (rounds)'], rows);
 }
 
 export function renderPage(results: Results): string {
