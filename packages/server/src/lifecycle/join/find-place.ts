@@ -338,8 +338,9 @@ class Search {
         await this.#pacer.wait(decision.reason);
         return undefined;
       case 'exit':
-        // Delay the exit, because the other empty members need this one's response to reach the same conclusion.
-        if (this.#unusable === undefined && this.#parts.mayFound) await this.#pacer.pause(2 * LISTEN_MS);
+        // Without a running peer, the other empty members need this one's response to reach the same conclusion.
+        if (this.#unusable === undefined && this.#parts.mayFound && !this.#peers.some(isRunning))
+          await this.#pacer.pause(2 * LISTEN_MS);
         throw new FatalError(decision.reason);
     }
   }

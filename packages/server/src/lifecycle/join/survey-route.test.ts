@@ -211,3 +211,12 @@ test('a refused member exits at once when all its peers are empty, even if they 
   await world.pass(5000);
   assert.match(String(outcome.error), /its data is gone/);
 });
+
+test('a member that a running quorum has refused exits without a delay', async (t) => {
+  const world = setUp(t, { mayReplace: false });
+  const members = PLAN.members.map((one) => ({ ...one, clientURLs: ['client'] }));
+  world.standings.set(3, standingOf(members, { clusterId: PLAN.clusterId }));
+  const outcome = world.next();
+  await world.pass(SURVEY_INTERVAL_MS);
+  assert.match(String(outcome.error), /its data is gone.*member remove/);
+});
