@@ -337,11 +337,13 @@ class Search {
         if (this.#parts.archiveHoldsData !== undefined) this.#archive = 'unknown';
         await this.#pacer.wait(decision.reason);
         return undefined;
-      case 'exit':
-        // Without a running peer, the other empty members need this one's response to reach the same conclusion.
-        if (this.#unusable === undefined && this.#parts.mayFound && !this.#peers.some(isRunning))
+      case 'exit': {
+        // Unless a running peer has settled it, the other empty members need this one's response to reach the same conclusion.
+        const isShared = this.#archive === 'holds data' || !this.#peers.some(isRunning);
+        if (this.#unusable === undefined && this.#parts.mayFound && isShared)
           await this.#pacer.pause(2 * LISTEN_MS);
         throw new FatalError(decision.reason);
+      }
     }
   }
 

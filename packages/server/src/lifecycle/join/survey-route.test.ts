@@ -208,7 +208,9 @@ test('a refused member exits at once when all its peers are empty, even if they 
   await world.pass(1000);
   world.peersAreEmpty();
   world.standings.set(2, { kind: 'waiting', token: '2', founds: undefined });
-  await world.pass(5000);
+  await world.pass(1000);
+  assert.ok(world.reception, 'it responds until the other one has seen it too');
+  await world.pass(4000);
   assert.match(String(outcome.error), /its data is gone/);
 });
 
@@ -219,4 +221,18 @@ test('a member that a running quorum has refused exits without a delay', async (
   const outcome = world.next();
   await world.pass(SURVEY_INTERVAL_MS);
   assert.match(String(outcome.error), /its data is gone.*member remove/);
+});
+
+test('a member that its archive refuses keeps responding for the other founders, also beside a pristine one', async (t) => {
+  const world = setUp(t, { mayReplace: false, archiveHoldsData: async () => true });
+  world.peersAreEmpty();
+  world.standings.set(
+    3,
+    standingOf(PLAN.members, { clusterId: PLAN.clusterId, isPristine: true, hasQuorum: false }),
+  );
+  const outcome = world.next();
+  await world.pass(1000);
+  assert.ok(!outcome.isSettled);
+  await world.pass(4000);
+  assert.match(String(outcome.error), /the archive holds data/);
 });
