@@ -32,7 +32,10 @@ test("a passive learner refuses its own proposals and withholds its digest, but 
     (await Promise.all([outcome, trio.clock.advance(500)]))[0];
   await settled(request(leader, op('memberAdd', { peerURLs: ['http://d:2380'], isLearner: true })));
   const learner = await trio.join('d');
+  const ready = new Promise<void>((resolve) => learner.onReady(resolve));
   await trio.clock.advance(2000);
+  // It first stores its history's ID, in a write that the test's clock does not wait for.
+  await ready;
   assert.notEqual(learner.receiver.report().digest, undefined);
 
   trio.posesAsGo = true;
