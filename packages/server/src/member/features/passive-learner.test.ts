@@ -4,7 +4,7 @@ import { errors, utf8Bytes, utf8Text } from '@quorate/base';
 import { AlarmAction, AlarmType } from '@quorate/proto';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { Member } from '../member.ts';
-import { putOp, request } from '../testing/fixtures.ts';
+import { putOp, request, whenReady } from '../testing/fixtures.ts';
 import { Trio } from '../testing/trio.ts';
 import { isPassive } from './passive-learner.ts';
 
@@ -32,10 +32,9 @@ test("a passive learner refuses its own proposals and withholds its digest, but 
     (await Promise.all([outcome, trio.clock.advance(500)]))[0];
   await settled(request(leader, op('memberAdd', { peerURLs: ['http://d:2380'], isLearner: true })));
   const learner = await trio.join('d');
-  const ready = new Promise<void>((resolve) => learner.onReady(resolve));
   await trio.clock.advance(2000);
   // It first stores its history's ID, in a write that the test's clock does not wait for.
-  await ready;
+  await whenReady(learner);
   assert.notEqual(learner.receiver.report().digest, undefined);
 
   trio.posesAsGo = true;
