@@ -22,7 +22,7 @@ async function start(t: TestContext, program: string, flags: string[]): Promise<
 test('Go etcd 3.7 responds to drawn v3 requests as the model does', needs(NEWER_GO_ETCD), async (t) => {
   const flags = ['--bcrypt-cost=4', '--watch-progress-notify-interval=100ms'];
   await compareV3(
-    { port: await start(t, NEWER_GO_ETCD, flags), reordersWatchResponses: true },
+    { port: await start(t, NEWER_GO_ETCD, flags), reordersWatchResponses: true, losesRecreatedKeys: true },
     testSeed,
     REQUESTS,
   );

@@ -1,7 +1,18 @@
 // Rounds of drawn v3 requests, each with a watch stream of its own. Auth is enabled for the second half.
 import assert from 'node:assert/strict';
 import { services, WatchCreateRequest } from '@quorate/proto';
-import { Draw, KEYS, PASSWORD, type Scope, toPlain, USERS, V3Requests } from '@quorate/simulator';
+import {
+  type Call,
+  Draw,
+  KEYS,
+  PASSWORD,
+  type Scope,
+  type State,
+  toPlain,
+  USERS,
+  type V3Method,
+  V3Requests,
+} from '@quorate/simulator';
 import { V3Session } from './v3-session.ts';
 
 /** No lease expires during a test. */
@@ -15,6 +26,11 @@ export interface V3Target {
    * cancelled one with its ID. A stream's other requests then wait until all its watches are created.
    */
   readonly reordersWatchResponses?: true;
+  /**
+   * If a txn deletes a key and puts it again, a compaction at that revision makes Go etcd lose the value, and the next read ends its
+   * process. Such a compaction is then not sent.
+   */
+  readonly losesRecreatedKeys?: true;
 }
 
 export async function compareV3(target: V3Target, seed: number, requests: number): Promise<void> {
@@ -63,10 +79,23 @@ async function round(session: V3Session, draw: Draw, target: V3Target): Promise<
       if (target.reordersWatchResponses && request.createRequest === undefined) postponed.push(request);
       else await watches.send(request);
     } else if (draw.chance(0.15)) await session.call(as(drawUser()).compare());
-    else await session.call(as(drawUser()).data());
+    else {
+      const call = as(drawUser()).data();
+      if (!(target.losesRecreatedKeys && compactsAtRecreation(call, session.state))) await session.call(call);
+    }
   }
   for (const request of postponed) await watches.send(request);
   await watches.finish();
+}
+
+function compactsAtRecreation({ method, request }: Call<V3Method>, state: State): boolean {
+  if (method !== 'Compact') return false;
+  let keys: State['keys'] | undefined = state.keys;
+  while (keys !== undefined && keys.revision !== request['revision']) keys = keys.previous;
+  const changes = keys?.changes ?? [];
+  return changes.some(
+    ({ key, version }, at) => version === 0 && changes.slice(at + 1).some((later) => later.key === key),
+  );
 }
 
 /** Responses that are large enough to be sent in chunks and fragments. */
