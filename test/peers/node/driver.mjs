@@ -1,6 +1,7 @@
-// Runs npm's etcd3 with its default settings. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
+// Runs npm's etcd3 with its default settings, but without jitter. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { ExponentialBackoff, noJitterGenerator } from 'cockatiel';
 import { Etcd3 } from 'etcd3';
 
 const clients = new Map();
@@ -10,7 +11,10 @@ const commands = {
     const auth = value === '-' ? undefined : { username: 'root', password: value };
     // Otherwise the clients of this process would share their connections.
     const grpcOptions = { 'grpc.use_local_subchannel_pool': 1 };
-    clients.set(name, { client: new Etcd3({ hosts: key.split(','), auth, grpcOptions }), cleanups: [] });
+    // With jitter, chance would decide on which of two clusters a watch resumes, by up to 30 s.
+    const faultHandling = { watchBackoff: new ExponentialBackoff({ generator: noJitterGenerator }) };
+    const client = new Etcd3({ hosts: key.split(','), auth, grpcOptions, faultHandling });
+    clients.set(name, { client, cleanups: [] });
   },
   put: ({ client, key, value }) => client.put(key).value(value).exec(),
   get: ({ client, key }) => client.get(key).exec(),

@@ -1,4 +1,4 @@
-// Command driver runs etcd's Go client with its default settings. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
+// Command driver runs etcd's Go client with its default settings, but without jitter. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
 package main
 
 import (
@@ -13,6 +13,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 )
 
 var clients sync.Map
@@ -20,6 +22,10 @@ var clients sync.Map
 func open(name, endpoints, password string) error {
 	// The dial timeout also limits the wait for a lease's first renewal, which a busy machine could miss.
 	config := clientv3.Config{Endpoints: strings.Split(endpoints, ","), DialTimeout: time.Minute}
+	// With jitter, chance would decide on which of two clusters it reconnects first. The other values are gRPC's defaults.
+	redial := grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 20 * time.Second}
+	redial.Backoff.Jitter = 0
+	config.DialOptions = []grpc.DialOption{grpc.WithConnectParams(redial)}
 	if password != "-" {
 		config.Username, config.Password = "root", password
 	}
