@@ -1,4 +1,4 @@
-// Runs npm's etcd3 with its default settings, but without jitter. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
+// Runs npm's etcd3 with its default settings, except for its watches' jitter. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { ExponentialBackoff, noJitterGenerator } from 'cockatiel';

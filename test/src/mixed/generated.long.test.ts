@@ -9,6 +9,7 @@ import {
   AlarmAction,
   AlarmType,
   type AnyMethodInfo,
+  CompactionRequest,
   PermissionType,
   type RequestOp,
   services,
@@ -44,6 +45,12 @@ interface State {
   readonly expires?: true;
 }
 
+interface Sent {
+  readonly succeeded: boolean;
+  readonly txn: TxnRequest | undefined;
+  readonly text: string;
+}
+
 const ALL_STATES: readonly State[] = [
   { name: 'plain', alarms: [] },
   { name: 'NOSPACE', alarms: [NOSPACE] },
@@ -69,6 +76,12 @@ function harmsGo(minor: number, state: State, isPermitted: boolean, txn: TxnRequ
     all.some((op) => op.requestDeleteRange) &&
     all.some(({ requestPut: put }) => put?.ignoreValue || put?.ignoreLease)
   );
+}
+
+/** Whether it may delete a key and put it again. Only a range without an end passes the check for duplicate keys. */
+function mayRecreate(txn: TxnRequest): boolean {
+  const all = operations(txn);
+  return all.some((op) => op.requestDeleteRange?.rangeEnd[0] === 0) && all.some((op) => op.requestPut);
 }
 
 /** @returns the token of a user who may read and write from `a` to `c`, and write up to `f` */
@@ -100,11 +113,15 @@ for (const go of GO_PROGRAMS) {
     const [ours] = members;
     const random = seededRandom(SEED);
     let appToken: string | undefined;
+    // A compaction at one of these revisions would make the Go members lose the key and exit, whichever member got the request.
+    const recreations = new Set<number>();
 
-    async function sendOne(state: State, revision: number): Promise<{ succeeded: boolean; text: string }> {
+    async function sendOne(state: State, revision: number): Promise<Sent> {
       const method: AnyMethodInfo = pick(random, random.nextBelow(5) === 0 ? AUTH_CHANGES : WRITES);
       const drawn = draw(method.request, { random, revision, ttls: state.expires ? [-1, 0, 2] : [3600] });
       const bytes = toProtobuf(drawn, random);
+      if (method === KV.Compact && recreations.has(CompactionRequest.decode(bytes).revision))
+        return sendOne(state, revision);
       const token = pick(random, [cluster.token, cluster.token, appToken, appToken, undefined]);
       const isRoot = token === cluster.token;
       const txn = method === KV.Txn ? TxnRequest.decode(bytes) : undefined;
@@ -125,6 +142,7 @@ for (const go of GO_PROGRAMS) {
         : `${bytes.toString('hex')} ${toJson(method.request as never, method.request.decode(bytes))}`;
       return {
         succeeded: outcome === 'OK',
+        txn,
         text: `${state.name}: ${method.path} ${request} to ${member.name}${isRoot ? '' : ', not as root'}: ${outcome}`,
       };
     }
@@ -146,9 +164,12 @@ for (const go of GO_PROGRAMS) {
       let revision = await cluster.commonRevision(state.name);
       let successes = 0;
       for (let sent = 1; sent <= REQUESTS; sent++) {
-        const { succeeded, text } = await sendOne(state, revision);
+        const { succeeded, txn, text } = await sendOne(state, revision);
         if (succeeded) successes++;
+        const before = revision;
         revision = await cluster.commonRevision(text);
+        // Leases may have expired around it.
+        if (txn && mayRecreate(txn)) for (let at = before + 1; at <= revision; at++) recreations.add(at);
         if (sent % 25 === 0 && !state.alarms.includes(CORRUPT)) await cluster.assertEqual(`after ${text}`);
       }
       assert.equal((await cluster.call(ours, Maintenance.Alarm)).alarms.length, state.alarms.length);

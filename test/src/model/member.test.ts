@@ -32,9 +32,11 @@ test('a key that one txn deletes and puts again survives a compaction at that re
     ],
   });
   await session.asRoot('Compact', { revision: 3, physical: true });
-  await session.asRoot('Range', { key: 'b' });
   assert.equal(session.state.compacted, 3);
   assert.equal(session.state.keys.kvs[0]?.value, 'new');
+  // The current value could come from memory, but an older one comes from the store's file.
+  await session.asRoot('Put', { key: 'b', value: 'newer' });
+  await session.asRoot('Range', { key: 'b', revision: 3 });
 });
 
 test('a member responds to drawn v2 requests as the model does', async (t) => {

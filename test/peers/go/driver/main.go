@@ -1,4 +1,4 @@
-// Command driver runs etcd's Go client with its default settings, but without jitter. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
+// Command driver runs etcd's Go client with its default settings, except for the jitter of its redials. test/src/conformance/scenarios/incidents/driver.ts has the protocol.
 package main
 
 import (
