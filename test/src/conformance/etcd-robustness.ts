@@ -48,7 +48,7 @@ const DROP_REFUSALS = `table ip peers {
 /** The suite panics on a lease checkpoint in the WAL, and cannot pass on a variable whose value contains `=`. */
 const LAUNCHER = `#!/bin/sh
 export ETCD_FEATURE_GATES=LeaseCheckpoint=false
-exec node --require "$0-preload.cjs" "$0-quorate" "$@"
+exec node --require "$0-failpoints.cjs" --require "$0-threads.cjs" "$0-quorate" "$@"
 `;
 
 async function runScenario(root: string, name: string): Promise<CheckResult> {
@@ -86,7 +86,10 @@ export async function etcdRobustness(only: RegExp): Promise<SuiteResult> {
     mkdirSync(join(directory.path, 'tests', 'robustness'));
     const etcd = join(directory.path, 'bin', 'etcd');
     renameSync(etcd, `${etcd}-quorate`);
-    symlinkSync(join(projectRoot, 'scripts', 'test', 'emulate', 'no-failpoints.cjs'), `${etcd}-preload.cjs`);
+    const scripts = join(projectRoot, 'scripts', 'test');
+    symlinkSync(join(scripts, 'emulate', 'no-failpoints.cjs'), `${etcd}-failpoints.cjs`);
+    // The suite rejects a run as unreliable if its first second has fewer than 100 requests.
+    symlinkSync(join(scripts, 'background-v8-threads.cjs'), `${etcd}-threads.cjs`);
     writeFileSync(etcd, LAUNCHER, { mode: 0o755 });
     const checks: CheckResult[] = [];
     for (const name of SCENARIOS) if (only.test(name)) checks.push(await runScenario(directory.path, name));
