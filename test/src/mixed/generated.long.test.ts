@@ -81,7 +81,11 @@ function harmsGo(minor: number, state: State, isPermitted: boolean, txn: TxnRequ
 /** Whether it may delete a key and put it again. Only a range without an end passes the check for duplicate keys. */
 function mayRecreate(txn: TxnRequest): boolean {
   const all = operations(txn);
-  return all.some((op) => op.requestDeleteRange?.rangeEnd[0] === 0) && all.some((op) => op.requestPut);
+  return all.some(
+    ({ requestDeleteRange: deletion }, at) =>
+      deletion?.rangeEnd[0] === 0 &&
+      all.slice(at).some(({ requestPut: put }) => put && Buffer.compare(put.key, deletion.key) >= 0),
+  );
 }
 
 /** @returns the token of a user who may read and write from `a` to `c`, and write up to `f` */
@@ -113,7 +117,7 @@ for (const go of GO_PROGRAMS) {
     const [ours] = members;
     const random = seededRandom(SEED);
     let appToken: string | undefined;
-    // A compaction at one of these revisions would make the Go members lose the key and exit, whichever member got the request.
+    // A compaction at one of these revisions can make the Go members lose the key and exit, whichever member got the request.
     const recreations = new Set<number>();
 
     async function sendOne(state: State, revision: number): Promise<Sent> {
