@@ -44,7 +44,7 @@ export interface Fitness {
   readonly filesLostSinceMs: number | undefined;
   /** Its files are still missing, and a restart is safe and may bring them back. Liveness probes then fail. */
   readonly needsRestart: boolean;
-  /** The member proposes nothing for now, because its leader is silent, it lags, or it has just lost its files. */
+  /** The member proposes nothing for now, because its leader is silent, it lags or was paused, or it has just lost its files. */
   readonly holdsProposals: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
   readonly compactionBound: number;

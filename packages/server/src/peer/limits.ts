@@ -1,6 +1,6 @@
 // Limits and timeouts of the peer transport.
 import { assert, tunable } from '@quorate/base';
-import { RAFT_LIMITS } from '../member/limits.ts';
+import { LONG_PAUSE_MS, RAFT_LIMITS } from '../member/limits.ts';
 
 /**
  * A stream is closed after this long without read or write progress (etcd's ConnReadTimeout). Flags can raise the
@@ -101,8 +101,8 @@ assert(
   'the stream queue holds twice the messages that Raft may have in flight',
 );
 assert(
-  LINK_HEARTBEAT_MS + SWEEP_MS < STREAM_TIMEOUT_MS,
-  'an idle stream sends a heartbeat before it times out',
+  LINK_HEARTBEAT_MS + SWEEP_MS + LONG_PAUSE_MS < STREAM_TIMEOUT_MS,
+  'an idle stream sends a heartbeat before it times out, also after a short pause',
 );
 assert(PROBE_INTERVAL_MS < STREAM_TIMEOUT_MS, 'probes are more frequent than the stream timeout');
 assert(PROBE_INTERVAL_MS + SWEEP_MS < IDLE_CONNECTION_MS, 'probes keep a connection open');

@@ -7,7 +7,7 @@ import { type Fitness, SICK_CAUSES, type SickCause, type Sickness } from '../../
 import type { ReadSink } from '../../contracts/member-api.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
 import { outpaces } from '../leadership/choose-leader.ts';
-import { SICK_AFTER } from '../limits.ts';
+import { LONG_PAUSE_MS, SICK_AFTER } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
@@ -50,6 +50,7 @@ export class FitnessWatch implements Fitness {
   /** Whether a quorum of other members has already finished with the entries of the stalled sync. */
   #isOutrun = false;
   #appliedIndex = 0;
+  #lastTickMs = Number.POSITIVE_INFINITY;
   #catchUp: 'done' | 'due' | 'running' = 'done';
 
   constructor(context: MemberContext, log: Log, { reportOf, readBarrier }: FitnessHooks) {
@@ -90,8 +91,14 @@ export class FitnessWatch implements Fitness {
   /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
   get holdsProposals(): boolean {
     if (this.#context.files.holdsWrites) return true;
-    if (this.#catchUp !== 'done' && !this.#context.node.isLeader) return true;
+    if (!this.#context.node.isLeader && (this.#catchUp !== 'done' || this.#hasPaused)) return true;
     return this.#isLeaderSilent || this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled);
+  }
+
+  /** It reads the clock, because requests can come before the first tick after a pause. */
+  get #hasPaused(): boolean {
+    const { clock, settings } = this.#context;
+    return clock.nowMs() - this.#lastTickMs >= settings.heartbeatIntervalMs + LONG_PAUSE_MS;
   }
 
   get #isLeaderSilent(): boolean {
@@ -131,6 +138,7 @@ export class FitnessWatch implements Fitness {
     this.#watchSync(nowMs);
     this.#watchApply();
     this.#judge();
+    this.#lastTickMs = nowMs;
     if (this.sickness === undefined) this.#forecast.observe(nowMs);
   }
 
@@ -222,13 +230,14 @@ export class FitnessWatch implements Fitness {
   }
 
   /**
-   * A member that was partitioned may be sent a snapshot, and would then never learn the results of forwarded proposals. So it
-   * holds proposals until a read index shows that it has caught up.
+   * A member that was partitioned or paused may be sent a snapshot, and would then never learn the results of forwarded proposals.
+   * It may also write them to a stream that the leader has closed. So it holds proposals until a read index shows that it has
+   * caught up.
    */
   #watchCatchUp(): void {
     const { lifecycle, clock } = this.#context;
     if (!lifecycle.isReady || this.#catchUp === 'running') return;
-    if (this.isOutOfTouch || this.#holds('no-leader')) this.#catchUp = 'due';
+    if (this.isOutOfTouch || this.#holds('no-leader') || this.#hasPaused) this.#catchUp = 'due';
     else if (this.#catchUp === 'due') {
       this.#catchUp = 'running';
       const enter = (stage: 'done' | 'due') => (): void => {

@@ -414,6 +414,23 @@ test('a sole member with a full disk gives up its reserve, takes deletes, and re
   assert.deepEqual(await states(100, put()), [errors.noSpace.message], 'no new segment could be created');
 });
 
+for (const first of ['a request', 'a tick']) {
+  test(`after a long pause, a follower forwards no write over its dead connection (${first} comes first)`, async (t) => {
+    const { trio, leader, follower } = await startTrio(t);
+    const { put, states } = apiOf(follower, trio.clock);
+    const revision = leader.revision();
+    trio.cutOff.add(follower.memberId);
+    trio.clock.skip(6000);
+    if (first === 'a tick') await trio.clock.advance(0);
+    const write = put();
+    await trio.clock.turns(10);
+    await trio.clock.advance(100);
+    trio.cutOff.clear();
+    assert.deepEqual(await states(ELECTION_MS, write), ['ok']);
+    assert.equal(leader.revision(), revision + 1);
+  });
+}
+
 test('a lease that came due during a pause of the process can be renewed, and otherwise expires', async (t) => {
   const { clock, router, send, states, member } = await startAlone(t);
   await states(2000, ...[7n, 8n].map((ID) => send(Lease.LeaseGrant, { ID, TTL: 5 })));
