@@ -70,6 +70,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     };
     this.#connection = new Connection({
       ...settings,
+      returnsHome: true,
       onEvent: (event) => {
         publishConnectionEvent(event);
         options.onConnectionEvent?.(event);
@@ -93,10 +94,12 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     this.auth = new Auth(caller);
     this.#watches = new WatchPool(caller, { requireLeader: false });
     this.#leaderWatches = new WatchPool(caller, { requireLeader: true });
-    // When calls move to another member, only the watches that require a leader follow. The others stay until their member fails
-    // a health check.
-    this.#connection.onExchange = () => this.#leaderWatches.follow();
-    this.#connection.onReturn = () => this.#watches.follow();
+    // In a failover, only the watches that require a leader follow the calls. The others stay until their member fails a health
+    // check.
+    this.#connection.onExchange = (move) => {
+      this.#leaderWatches.follow(move);
+      if (move.isPlanned) this.#watches.follow(move);
+    };
     const intervalMs = numberOption('syncIntervalMs', options.syncIntervalMs) ?? 0;
     if (intervalMs > 0) {
       const configured = (): readonly string[] => this.#configuredEndpoints;

@@ -61,6 +61,8 @@ export interface ConnectionOptions {
   readonly dial: Dial | undefined;
   /** Interval of health checks on channels with open calls. Default: no checks. */
   readonly healthCheckIntervalMs?: number | undefined;
+  /** Whether to return to the first address after a failover, once its member is healthy. */
+  readonly returnsHome?: boolean | undefined;
   /** Sockets do not keep the process alive; the owner uses `hold` instead. */
   readonly unref?: boolean | undefined;
   readonly onEvent?: ((event: ConnectionEvent) => void) | undefined;
@@ -76,6 +78,11 @@ export interface ConnectionOptions {
  * - `same`: only the one last used, if it is healthy.
  */
 type Candidates = 'any' | 'others' | 'healthy' | 'home' | 'same';
+
+export interface Move {
+  /** The client is returning to its first member or replacing a channel, and has found nothing wrong with the previous one. */
+  readonly isPlanned: boolean;
+}
 
 interface Waiter {
   readonly resolve: (channel: GrpcChannel) => void;
@@ -97,16 +104,11 @@ export class Connection {
   /** The address of the first channel. Returning to it restores the spread that clients had before a restart or an outage. */
   #home: Address | undefined;
   #returnTimer: Timer | undefined;
-  /**
-   * Called after a return to `#home` or the replacement of a channel, so that all streams can follow. If unset, the client never
-   * returns.
-   */
-  onReturn: (() => void) | undefined;
   readonly #health = new WeakMap<GrpcChannel, ChannelHealth>();
   /** All open channels, including those that take no new calls and stay open until their last call ends. */
   readonly #open = new Set<GrpcChannel>();
   /** Called when calls move to another channel while the previous one is still open, so that its streams can follow. */
-  onExchange: (() => void) | undefined;
+  onExchange: ((move: Move) => void) | undefined;
   readonly #end = sharedController();
   /**
    * How many members the client has left in the current `LEAVING_ROUND_MS`, and when that round began (performance.now
@@ -365,7 +367,7 @@ export class Connection {
     this.#connecting = false;
   }
 
-  #adopt({ channel, address }: Dialed): void {
+  #adopt({ channel, address }: Dialed, move: Move = { isPlanned: false }): void {
     if (this.#closed) {
       channel.close({ force: true });
       return;
@@ -387,14 +389,14 @@ export class Connection {
     // Deferred, because the calls that were given the old channel in this turn have not been sent yet.
     setImmediate(() => {
       this.#retire(left);
-      this.onExchange?.();
+      this.onExchange?.(move);
     });
   }
 
   #planReturn(): void {
-    const { healthCheckIntervalMs = 0 } = this.#options;
+    const { healthCheckIntervalMs = 0, returnsHome = false } = this.#options;
     this.#returnTimer?.cancel();
-    if (this.onReturn === undefined) return;
+    if (!returnsHome) return;
     const home = this.#book.addresses.find((address) => isSameAddress(address, this.#home));
     if (
       this.#closed ||
@@ -429,8 +431,7 @@ export class Connection {
       dialed?.channel.close();
       return false;
     }
-    this.#adopt(dialed);
-    setImmediate(() => this.onReturn?.());
+    this.#adopt(dialed, { isPlanned: true });
     return true;
   }
 

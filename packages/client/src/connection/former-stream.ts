@@ -1,7 +1,7 @@
 /**
- * The stream on a member that the client has left as unhealthy. The other members may have compacted past a watch, whereas that
- * member delivers every event when it recovers. So its stream stays open until each watch has advanced on another one, and takes
- * back those that cannot resume there.
+ * A stream that the client has left, because its member is unhealthy or in a planned move. The next member may have compacted past
+ * a watch, whereas this stream delivers every event, at the latest when its member recovers. So it stays open until each watch
+ * has advanced on another one, and takes back those that cannot resume there.
  */
 import { systemClock, type Timer } from '@quorate/base';
 import { WatchResponse } from '@quorate/proto';

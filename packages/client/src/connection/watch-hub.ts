@@ -13,8 +13,9 @@ import {
   STREAM_RESUME_MIN_MS,
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
+import type { Move } from './connection.ts';
 import { FormerStream } from './former-stream.ts';
-import { isTransient, ROLLED_BACK } from './request-error.ts';
+import { isOverload, isTransient, ROLLED_BACK } from './request-error.ts';
 import { isEndedBy, notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
 import { isRolledBack } from './watch-position.ts';
@@ -124,14 +125,16 @@ export class WatchHub {
 
   /**
    * Moves the stream to the member that now serves the client's calls. The rate is limited, because calls with short timeouts
-   * may send the client from one slow member to the next.
+   * may send the client from one slow member to the next. After a planned move, a watch that cannot resume there keeps its stream.
    */
-  follow(): void {
+  follow({ isPlanned }: Move): void {
     const nowMs = performance.now();
-    const call = this.#stream?.call;
-    if (call === undefined || nowMs - this.#lastFollowMs < FOLLOWING_PAUSE_MS) return;
-    if (!this.#caller.isLeftBehind(call)) return;
+    const stream = this.#stream;
+    if (stream === undefined || nowMs - this.#lastFollowMs < FOLLOWING_PAUSE_MS) return;
+    if (!this.#caller.isLeftBehind(stream.call)) return;
     this.#lastFollowMs = nowMs;
+    // Without progress, an idle watch would never advance on the old stream.
+    if (isPlanned && stream.hasOrderedProgress) this.#keepAsFormer(stream);
     this.#drop();
     this.#open();
   }
@@ -180,10 +183,13 @@ export class WatchHub {
 
   /** Leaves an unhealthy member. A watch that requires a leader does not wait for it to recover. */
   #leave(stream: WatchStream, error: GrpcError): void {
-    if (this.#stream !== stream || this.#options.requireLeader) {
-      this.#onEnd(stream, error);
-      return;
-    }
+    if (this.#stream === stream) {
+      if (!this.#options.requireLeader) this.#keepAsFormer(stream);
+      this.#replace(stream, error);
+    } else if (this.#options.requireLeader) stream.call.cancel();
+  }
+
+  #keepAsFormer(stream: WatchStream): void {
     // Keeps `#drop` from closing it.
     this.#stream = undefined;
     const former = new FormerStream(stream, {
@@ -195,7 +201,6 @@ export class WatchHub {
       this.#formers.set(watch, former);
     }
     if (stream.byId.size === 0) former.close();
-    this.#replace(stream, error);
   }
 
   #onEnd(stream: WatchStream, status: CallStatus): void {
@@ -332,6 +337,8 @@ export class WatchHub {
   #onCreated(stream: WatchStream, response: WatchResponse): void {
     const watch = this.#creations.take(response);
     if (watch === undefined) return;
+    // The former stream may be on the same member, and use the memory that is lacking.
+    if (response.canceled && isOverload(reasonOf(response)) && this.#giveBack(watch)) return;
     if (response.canceled) this.#deliver(watch, response);
     else if (watch.done) stream.sendCancel(response.watchId);
     else {
@@ -343,12 +350,7 @@ export class WatchHub {
 
   #deliver(watch: Watch, response: WatchResponse): void {
     if (watch.done || (response.canceled && this.#reauthenticate(watch, response))) return;
-    const former = response.compactRevision > 0 ? this.#formers.get(watch) : undefined;
-    if (former?.canTakeBack(watch) === true) {
-      this.#unregister(watch);
-      former.takeBack(watch);
-      return;
-    }
+    if (response.compactRevision > 0 && this.#giveBack(watch)) return;
     recordProgress(watch, response);
     if (response.canceled) {
       watch.done = true;
@@ -357,6 +359,15 @@ export class WatchHub {
     }
     notify(watch, watch.options.onResponse, response);
     if (response.canceled && this.isEmpty) this.#drop();
+  }
+
+  /** @returns whether the watch goes on with its former stream */
+  #giveBack(watch: Watch): boolean {
+    const former = this.#formers.get(watch);
+    if (former?.canTakeBack(watch) !== true) return false;
+    this.#unregister(watch);
+    former.takeBack(watch);
+    return true;
   }
 
   /** Ends a watch as if the server had canceled it. */

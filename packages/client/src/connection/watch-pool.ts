@@ -5,6 +5,7 @@
  */
 import { type MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { Caller } from './caller.ts';
+import type { Move } from './connection.ts';
 import { Watch, type WatchOptions } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
@@ -33,8 +34,8 @@ export class WatchPool {
     for (const hub of this.#hubs) hub.requestProgress();
   }
 
-  follow(): void {
-    for (const hub of this.#hubs) hub.follow();
+  follow(move: Move): void {
+    for (const hub of this.#hubs) hub.follow(move);
   }
 
   close(): void {

@@ -162,6 +162,8 @@ export class FakeMember {
   reordersWatches = false;
   /** Watches of this key are refused. */
   deniedWatchKey: string | undefined;
+  /** If set, every other watch is refused with this error. */
+  watchRefusal: EtcdError | undefined;
   /** If set before the start, Status is served with it. */
   version: string | undefined;
   #server: WireServer | undefined;
@@ -351,7 +353,7 @@ export class FakeMember {
       }
       if (createRequest === undefined) return;
       const isDenied = `${createRequest.key}` === this.deniedWatchKey;
-      const refusal = isDenied ? errors.permissionDenied : this.#tokenFailure(stream);
+      const refusal = isDenied ? errors.permissionDenied : (this.watchRefusal ?? this.#tokenFailure(stream));
       if (refusal !== undefined) {
         send({ watchId: -1, created: true, canceled: true, cancelReason: refusal.message });
       } else if (this.reordersWatches) {
