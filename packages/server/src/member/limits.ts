@@ -74,8 +74,8 @@ export const WAIT = { lastingMs: 30_000, quietMs: 10_000, reminderMs: 600_000 } 
 /** A member that has been silent for this long is not expected to disarm its own NOSPACE alarm. */
 export const ALARM_OWNER_ABSENT_MS = 10_000;
 
-/** After a pause of the process that is this long, its peers may have closed their streams. */
-export const LONG_PAUSE_MS = 2000;
+/** After a pause of the process that is this long, the leader has closed its streams, or is about to. */
+export const LONG_PAUSE_MS = 4000;
 
 /** When a member counts as sick, in election timeouts. See fitness/DESIGN.md. */
 export const SICK_AFTER = {

@@ -92,6 +92,7 @@ export class Replica {
     this.historyWatch = new HistoryWatch(context, this.log.loop, (cause) => this.shutdown.fail(cause));
     this.fitness = new FitnessWatch(context, this.log, {
       reportOf: (id) => this.historyWatch.reportOf(id),
+      scheduleFlush: () => this.queues.requests.scheduleFlush(),
       readBarrier: (sink) => this.queues.requests.readBarrier(sink),
     });
     // Tell the peers at once that the disk is full. Before their next poll, the writes that they admit could use up the reserve.

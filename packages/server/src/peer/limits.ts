@@ -101,9 +101,10 @@ assert(
   'the stream queue holds twice the messages that Raft may have in flight',
 );
 assert(
-  LINK_HEARTBEAT_MS + SWEEP_MS + LONG_PAUSE_MS < STREAM_TIMEOUT_MS,
-  'an idle stream sends a heartbeat before it times out, also after a short pause',
+  LINK_HEARTBEAT_MS + SWEEP_MS < STREAM_TIMEOUT_MS,
+  'an idle stream sends a heartbeat before it times out',
 );
+assert(LONG_PAUSE_MS < STREAM_TIMEOUT_MS, 'a pause that outlasts a stream counts as long');
 assert(PROBE_INTERVAL_MS < STREAM_TIMEOUT_MS, 'probes are more frequent than the stream timeout');
 assert(PROBE_INTERVAL_MS + SWEEP_MS < IDLE_CONNECTION_MS, 'probes keep a connection open');
 

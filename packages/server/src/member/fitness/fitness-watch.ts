@@ -26,6 +26,7 @@ const ADVICE: Readonly<Record<SickCause, string>> = {
 interface FitnessHooks {
   reportOf(id: bigint): PeerReport | undefined;
   readBarrier(sink: ReadSink): void;
+  scheduleFlush(): void;
 }
 
 export class FitnessWatch implements Fitness {
@@ -38,6 +39,7 @@ export class FitnessWatch implements Fitness {
   readonly #log: Log;
   readonly #reportOf: FitnessHooks['reportOf'];
   readonly #readBarrier: FitnessHooks['readBarrier'];
+  readonly #scheduleFlush: FitnessHooks['scheduleFlush'];
   readonly #changed = new Listeners<[]>();
   readonly #forecast: CompactionForecast;
   // Consecutive ticks in each condition.
@@ -53,7 +55,8 @@ export class FitnessWatch implements Fitness {
   #lastTickMs = Number.POSITIVE_INFINITY;
   #catchUp: 'done' | 'due' | 'running' = 'done';
 
-  constructor(context: MemberContext, log: Log, { reportOf, readBarrier }: FitnessHooks) {
+  constructor(context: MemberContext, log: Log, { reportOf, readBarrier, scheduleFlush }: FitnessHooks) {
+    this.#scheduleFlush = scheduleFlush;
     this.#readBarrier = readBarrier;
     this.#context = context;
     this.#log = log;
@@ -237,11 +240,12 @@ export class FitnessWatch implements Fitness {
   #watchCatchUp(): void {
     const { lifecycle, clock } = this.#context;
     if (!lifecycle.isReady || this.#catchUp === 'running') return;
-    if (this.isOutOfTouch || this.#holds('no-leader') || this.#hasPaused) this.#catchUp = 'due';
-    else if (this.#catchUp === 'due') {
+    if (this.isOutOfTouch || this.#holds('no-leader')) this.#catchUp = 'due';
+    else if (this.#catchUp === 'due' || this.#hasPaused) {
       this.#catchUp = 'running';
       const enter = (stage: 'done' | 'due') => (): void => {
         this.#catchUp = stage;
+        this.#scheduleFlush();
       };
       clock.defer(() => this.#readBarrier({ cancelled: false, ready: enter('done'), failed: enter('due') }));
     }

@@ -431,6 +431,27 @@ for (const first of ['a request', 'a tick']) {
   });
 }
 
+test('a follower that only runs briefly between long pauses still forwards writes', async (t) => {
+  const { trio, follower } = await startTrio(t);
+  const { put } = apiOf(follower, trio.clock);
+  for (let round = 0; round < 3; round++) {
+    trio.clock.skip(4500);
+    const write = put();
+    await trio.clock.advance(0);
+    await eventually('the write', 5000, async () => write.state === 'ok' || undefined);
+  }
+});
+
+test('a long heartbeat interval is no pause', async (t) => {
+  const { trio } = await startTrio(t, { heartbeatIntervalMs: 5000, electionTimeoutMs: 25_000 });
+  await trio.clock.advance(100_000);
+  const follower = trio.members.find((member) => !member.isLeader()) as Member;
+  for (let ms = 0; ms < 10_000; ms += 500) {
+    await trio.clock.advance(500);
+    assert.equal(follower.fitness.holdsProposals, false);
+  }
+});
+
 test('a lease that came due during a pause of the process can be renewed, and otherwise expires', async (t) => {
   const { clock, router, send, states, member } = await startAlone(t);
   await states(2000, ...[7n, 8n].map((ID) => send(Lease.LeaseGrant, { ID, TTL: 5 })));
