@@ -7,11 +7,13 @@ import { EtcdClient, type Watch } from '../index.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 
 /** Idle watches of the key `a` on the first of three members. The others have compacted past them. */
-async function setUp(t: TestContext, { count = 1, hasAuth = false } = {}) {
+async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = false } = {}) {
   const members = [new FakeMember(), new FakeMember(), new FakeMember()] as const;
   const [first, ...others] = members;
   const tokens = hasAuth ? new Set<string>() : undefined;
-  for (const member of members) await Object.assign(member, { version: '3.7.0', tokens }).start();
+  // Each counts its tokens from another number, so that a new token never equals an expired one.
+  for (const [at, member] of members.entries())
+    await Object.assign(member, { version: '3.7.0', tokens, issuesJwts, issued: 100 * at }).start();
   const client = new EtcdClient({
     endpoints: members.map(({ endpoint }) => endpoint),
     healthCheckIntervalMs: 20,
@@ -41,14 +43,16 @@ async function setUp(t: TestContext, { count = 1, hasAuth = false } = {}) {
   return { first, others, tokens, client, watch, responses, values, put, leaveFirst };
 }
 
-test('a compacted watch returns to its member also if its token has expired', async (t) => {
-  const { tokens, watch, values, put, leaveFirst } = await setUp(t, { hasAuth: true });
-  tokens?.clear();
-  await leaveFirst();
-  put('1');
-  await until(() => values().length > 0 || watch.done);
-  assert.deepEqual(values(), ['1'], watch.error?.message);
-});
+for (const issuesJwts of [false, true]) {
+  test(`a compacted watch returns to its member also if its ${issuesJwts ? 'JWT' : 'token'} has expired`, async (t) => {
+    const { tokens, watch, values, put, leaveFirst } = await setUp(t, { hasAuth: true, issuesJwts });
+    tokens?.clear();
+    await leaveFirst();
+    put('1');
+    await until(() => values().length > 0 || watch.done);
+    assert.deepEqual(values(), ['1'], watch.error?.message);
+  });
+}
 
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
   const { others, client, watch, values, put, leaveFirst } = await setUp(t);

@@ -16,12 +16,16 @@ interface Hub {
   resume(watch: Watch): void;
 }
 
+/** A watch that is back stays until it has advanced, or until this stream ends. */
+export type Stay = 'advance' | 'end';
+
 interface Place {
   /** The revision at which the watch has last tried to resume elsewhere. */
   readonly nextRevision: number;
   /** The responses that have arrived for it here since then. Undefined once it is back. */
   missed: WatchResponse[] | undefined;
   missedBytes: number;
+  until?: Stay;
 }
 
 export class FormerStream {
@@ -60,10 +64,11 @@ export class FormerStream {
     return this.#places.get(watch)?.nextRevision === watch.nextRevision && !this.serves(watch);
   }
 
-  takeBack(watch: Watch): void {
+  takeBack(watch: Watch, until: Stay): void {
     const place = this.#places.get(watch) as Place;
     const { missed = [] } = place;
     place.missed = undefined;
+    place.until = until;
     setStale(watch, true);
     for (const response of missed) if (this.serves(watch)) this.#hub.deliver(watch, response);
     // An idle watch may lag by a progress interval, and the member's own revision may not be compacted yet.
@@ -124,8 +129,8 @@ export class FormerStream {
 
   /** A watch that has advanced elsewhere needs no place here, and one that has advanced here tries the other members again. */
   #review(): void {
-    for (const [watch, { nextRevision }] of this.#places) {
-      if (watch.nextRevision === nextRevision) continue;
+    for (const [watch, { nextRevision, until }] of this.#places) {
+      if (watch.nextRevision === nextRevision || until === 'end') continue;
       if (!this.serves(watch)) this.release(watch);
       else {
         this.#depart(watch);

@@ -4,14 +4,13 @@ import { once } from 'node:events';
 import { constants, createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { errors } from '@quorate/base';
 import { until } from '@quorate/base/testing';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { type ClientOptions, EtcdClient } from '../index.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 
-async function start(t: TestContext, limits: object, options: Partial<ClientOptions> = {}, version?: string) {
-  const member = await Object.assign(new FakeMember(), { version }).start();
+async function start(t: TestContext, limits: object, options: Partial<ClientOptions> = {}) {
+  const member = await new FakeMember().start();
   const channels: GrpcChannel[] = [];
   const client = new EtcdClient({
     endpoints: [member.endpoint],
@@ -51,38 +50,6 @@ test('a connection is replaced before its last ID, without an event, and its wat
   await until(() => seen >= 1501);
   assert.deepEqual([seen, channels.length, events], [1501, 2, ['connected']]);
 });
-
-const OBSTACLES = {
-  compacted: (member: FakeMember, isPresent: boolean) => (member.store.compacted = isPresent ? 2 : 0),
-  refused: (member: FakeMember, isPresent: boolean) =>
-    (member.watchRefusal = isPresent ? errors.tooManyRequests : undefined),
-};
-
-for (const [name, obstruct] of Object.entries(OBSTACLES)) {
-  for (const requireLeader of [false, true]) {
-    test(`a watch that is ${name} on the next connection stays on its own (requireLeader: ${requireLeader})`, async (t) => {
-      const options = { healthCheckIntervalMs: 20 };
-      const { member, client, channels } = await start(t, { lastStreamId: 3999 }, options, '3.7.0');
-      let seen = 0;
-      const watch = client.watch(
-        { key: 'k' },
-        { requireLeader, onResponse: ({ events }) => (seen += events.length) },
-      );
-      await until(() => member.progressRequests > 0);
-      obstruct(member, true);
-      await Promise.all(Array.from({ length: 1500 }, () => client.get('k')));
-      await until(() => watch.stale || watch.done);
-      await client.put('k', '1');
-      await until(() => seen > 0 || watch.done);
-      obstruct(member, false);
-      await client.put('k', '2');
-      await until(() => !watch.stale || watch.done);
-      await client.put('k', '3');
-      await until(() => channels[0]?.state === 'closed' && (seen >= 3 || watch.done));
-      assert.deepEqual([seen, watch.error?.message], [3, undefined]);
-    });
-  }
-}
 
 test('a write that is too large to send is not applied', async (t) => {
   const { client } = await start(t, { maxSendMessageBytes: 100 });

@@ -14,7 +14,7 @@ import {
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
 import type { Move } from './connection.ts';
-import { FormerStream } from './former-stream.ts';
+import { FormerStream, type Stay } from './former-stream.ts';
 import { isOverload, isTransient, ROLLED_BACK } from './request-error.ts';
 import { isEndedBy, notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
@@ -201,6 +201,8 @@ export class WatchHub {
       this.#formers.set(watch, former);
     }
     if (stream.byId.size === 0) former.close();
+    // A watch that is rejected for an expired token moves to another hub, from which it cannot come back.
+    else this.#caller.renewToken();
   }
 
   #onEnd(stream: WatchStream, status: CallStatus): void {
@@ -337,8 +339,9 @@ export class WatchHub {
   #onCreated(stream: WatchStream, response: WatchResponse): void {
     const watch = this.#creations.take(response);
     if (watch === undefined) return;
-    // The former stream may be on the same member, and use the memory that is lacking.
-    if (response.canceled && isOverload(reasonOf(response)) && this.#giveBack(watch)) return;
+    // The former stream may be on the same member, and use the memory that is lacking. A recipe's watch has retries of its own.
+    const refusal = response.canceled ? reasonOf(response) : undefined;
+    if (refusal && isOverload(refusal) && !isEndedBy(watch, refusal) && this.#giveBack(watch, 'end')) return;
     if (response.canceled) this.#deliver(watch, response);
     else if (watch.done) stream.sendCancel(response.watchId);
     else {
@@ -350,7 +353,7 @@ export class WatchHub {
 
   #deliver(watch: Watch, response: WatchResponse): void {
     if (watch.done || (response.canceled && this.#reauthenticate(watch, response))) return;
-    if (response.compactRevision > 0 && this.#giveBack(watch)) return;
+    if (response.compactRevision > 0 && this.#giveBack(watch, 'advance')) return;
     recordProgress(watch, response);
     if (response.canceled) {
       watch.done = true;
@@ -362,11 +365,11 @@ export class WatchHub {
   }
 
   /** @returns whether the watch goes on with its former stream */
-  #giveBack(watch: Watch): boolean {
+  #giveBack(watch: Watch, until: Stay): boolean {
     const former = this.#formers.get(watch);
     if (former?.canTakeBack(watch) !== true) return false;
     this.#unregister(watch);
-    former.takeBack(watch);
+    former.takeBack(watch, until);
     return true;
   }
 

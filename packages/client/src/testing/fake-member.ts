@@ -151,6 +151,7 @@ export class FakeMember {
   /** Leaves unary calls with an unknown token without a response, as a restored Go etcd does. */
   awaitsUnknownTokens = false;
   issued = 0;
+  issuesJwts = false;
   readonly leases = new Map<bigint, number>();
   /** Leaves lease renewals without a response. */
   silent = false;
@@ -241,7 +242,7 @@ export class FakeMember {
         return;
       }
       this.issued++;
-      const token = `token-${this.issued}`;
+      const token = `${this.issuesJwts ? 'header.payload.' : ''}token-${this.issued}`;
       this.tokens?.add(token);
       call.reply(Auth.Authenticate.response.encode(Auth.Authenticate.response.create({ token })));
     });
