@@ -431,6 +431,17 @@ for (const first of ['a request', 'a tick']) {
   });
 }
 
+test('a read index that was lost with a stream is requested again as soon as the leader has reconnected', async (t) => {
+  const { trio, leader, follower } = await startTrio(t);
+  const { send, states } = apiOf(follower, trio.clock);
+  trio.cutOff.add(follower.memberId);
+  const read = send(KV.Range, { key });
+  await states(0);
+  trio.cutOff.clear();
+  trio.receivers.get(follower.memberId)?.peerReachable?.(leader.memberId);
+  assert.deepEqual(await states(0, read), ['ok']);
+});
+
 test('a follower that only runs briefly between long pauses still forwards writes', async (t) => {
   const { trio, follower } = await startTrio(t);
   const { put } = apiOf(follower, trio.clock);

@@ -21,6 +21,7 @@ import {
 import { changesMembership } from '../log/apply-loop.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext, MemberParts } from '../member-parts.ts';
+import type { ReadBarriers } from '../requests/read-barriers.ts';
 import type { Requests } from '../requests/requests.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { requestTimeoutMs } from '../timeouts.ts';
@@ -55,7 +56,7 @@ export interface InboxTarget {
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
   readonly leading: Pick<Leading, 'elections' | 'succession'>;
-  readonly queues: { readonly requests: Requests };
+  readonly queues: { readonly requests: Requests; readonly reads: ReadBarriers };
   readonly shutdown: Pick<Shutdown, 'fail'>;
 }
 
@@ -269,6 +270,7 @@ export class PeerInbox implements PeerReceiver {
     this.#replica.context.contact.peerReachable(id);
     this.#node.reachable(id);
     this.#replica.leading.elections.peerReachable(id);
+    if (id === this.#node.leader) this.#replica.queues.reads.leaderReconnected();
     this.#replica.queues.requests.scheduleFlush();
   }
 

@@ -218,6 +218,12 @@ export class ReadBarriers {
     this.#request(newest);
   }
 
+  /** Repeats the pending request, which may have been lost with the leader's previous stream. */
+  leaderReconnected(): void {
+    const newest = this.#requested.at(-1);
+    if (newest !== undefined) this.#request(newest);
+  }
+
   /** Lets each waiting read send its client to another member, and drops those that do. */
   shed(sickness: Sickness): void {
     const stays = (sink: ReadSink): boolean => sink.shed?.(sickness) !== true;
