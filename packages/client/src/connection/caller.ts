@@ -197,11 +197,6 @@ export class Caller {
     return true;
   }
 
-  /** Gives the next request or stream a new token, if a login succeeds in time. */
-  renewToken(): void {
-    this.#tokens.renewAnyKind();
-  }
-
   /** Whether a new stream would use a different channel than this stream, because another channel is in use or soon will be. */
   isLeftBehind(stream: ClientStream): boolean {
     return this.#streams.get(stream)?.channel !== this.connection.current;

@@ -40,7 +40,7 @@ async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = 
     for (let roundTrips = 0; roundTrips < 10; roundTrips++) await client.kv.get('b');
     await until(() => watches.every(({ stale, done }) => stale || done));
   };
-  return { first, others, tokens, client, watch, responses, values, put, leaveFirst };
+  return { first, others, tokens, client, watch, watches, responses, values, put, leaveFirst };
 }
 
 for (const issuesJwts of [false, true]) {
@@ -53,6 +53,24 @@ for (const issuesJwts of [false, true]) {
     assert.deepEqual(values(), ['1'], watch.error?.message);
   });
 }
+
+test('a client whose JWT is valid does not log in when its watches move', async (t) => {
+  const { first, others, leaveFirst } = await setUp(t, { hasAuth: true, issuesJwts: true });
+  const logins = () => [first, ...others].map(({ issued }) => issued);
+  const before = logins();
+  await leaveFirst();
+  assert.deepEqual(logins(), before);
+});
+
+test('moving watches whose tokens are all rejected share their logins', async (t) => {
+  const { first, others, watches } = await setUp(t, { count: 100, hasAuth: true, issuesJwts: true });
+  const logins = () => others[0].issued + others[1].issued;
+  const before = logins();
+  for (const member of others) member.watchRefusal = errors.invalidAuthToken;
+  first.loseLeader();
+  await until(() => watches.every(({ done }) => done));
+  assert.ok(logins() - before < watches.length, `${logins() - before} logins`);
+});
 
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
   const { others, client, watch, values, put, leaveFirst } = await setUp(t);

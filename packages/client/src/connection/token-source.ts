@@ -76,12 +76,7 @@ export class TokenSource {
    * log index in its simple token, which after a restore may never happen. A JWT has no such index.
    */
   renewSoon(): void {
-    if (this.#token !== undefined && this.#token.split('.').length < 3) this.renewAnyKind();
-  }
-
-  /** The same for a JWT too. */
-  renewAnyKind(): void {
-    this.#shouldRenew = this.#token !== undefined;
+    this.#shouldRenew = this.#token !== undefined && this.#token.split('.').length < 3;
   }
 
   #renew(login: ReturnType<Login>, deadlineMs: number): void {

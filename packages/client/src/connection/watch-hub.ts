@@ -201,8 +201,6 @@ export class WatchHub {
       this.#formers.set(watch, former);
     }
     if (stream.byId.size === 0) former.close();
-    // A watch that is rejected for an expired token moves to another hub, from which it cannot come back.
-    else this.#caller.renewToken();
   }
 
   #onEnd(stream: WatchStream, status: CallStatus): void {
@@ -385,6 +383,13 @@ export class WatchHub {
     const count = staleTokens.get(watch) ?? 0;
     if (this.#stream === undefined || count >= MAX_LOGINS) return false;
     if (!this.#caller.discardStaleToken(this.#stream.call, reasonOf(response))) return false;
+    // From another hub, the watches could not go back to their former stream. So the present one is replaced, once for all.
+    if (count === 0 && this.#formers.get(watch)?.canTakeBack(watch) === true) {
+      for (const each of this.#watches) staleTokens.set(each, staleTokens.get(each) ?? 1);
+      this.#drop();
+      this.#open();
+      return true;
+    }
     staleTokens.set(watch, count + 1);
     this.#remove(watch);
     if (this.isEmpty) this.#drop();
