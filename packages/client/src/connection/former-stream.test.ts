@@ -72,6 +72,22 @@ test('moving watches whose tokens are all rejected share their logins', async (t
   assert.ok(logins() - before < watches.length, `${logins() - before} logins`);
 });
 
+test('a watch keeps its stream when the expired JWT of a returned one is rejected there', async (t) => {
+  const { first, others, tokens, client, watch, leaveFirst } = await setUp(t, {
+    hasAuth: true,
+    issuesJwts: true,
+  });
+  await leaveFirst();
+  const later = client.watch({ key: Buffer.from('b') }, { onResponse: () => {} });
+  await until(() => later.created);
+  const streams = () => others.flatMap(({ store }) => [...store.streams.keys()]);
+  const [stream] = streams();
+  tokens?.clear();
+  first.store.put(Buffer.from('c'), Buffer.from('1'));
+  await until(() => watch.done || !streams().includes(stream!));
+  assert.ok(streams().includes(stream!));
+});
+
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
   const { others, client, watch, values, put, leaveFirst } = await setUp(t);
   await leaveFirst();

@@ -383,8 +383,9 @@ export class WatchHub {
     const count = staleTokens.get(watch) ?? 0;
     if (this.#stream === undefined || count >= MAX_LOGINS) return false;
     if (!this.#caller.discardStaleToken(this.#stream.call, reasonOf(response))) return false;
-    // From another hub, the watches could not go back to their former stream. So the present one is replaced, once for all.
-    if (count === 0 && this.#formers.get(watch)?.canTakeBack(watch) === true) {
+    // From another hub, the watch could not go back to its former stream. So the present one is replaced once, if none depends on it.
+    const canGoBack = (one: Watch): boolean => this.#formers.get(one)?.canTakeBack(one) === true;
+    if (count === 0 && canGoBack(watch) && this.#stream.byId.values().every(canGoBack)) {
       for (const each of this.#watches) staleTokens.set(each, staleTokens.get(each) ?? 1);
       this.#drop();
       this.#open();
