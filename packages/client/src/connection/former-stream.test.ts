@@ -6,6 +6,8 @@ import { WatchResponse } from '@quorate/proto';
 import { EtcdClient, type Watch } from '../index.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 
+const WITH_JWTS = { hasAuth: true, issuesJwts: true };
+
 /** Idle watches of the key `a` on the first of three members. The others have compacted past them. */
 async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = false } = {}) {
   const members = [new FakeMember(), new FakeMember(), new FakeMember()] as const;
@@ -33,14 +35,17 @@ async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = 
   const watch = watches[0] as Watch;
   const values = (): string[] => responses.flatMap(({ events }) => events.map(({ kv }) => `${kv?.value}`));
   const put = (value: string): void => first.store.put(Buffer.from('a'), Buffer.from(value));
+  const settle = async (): Promise<void> => {
+    for (let roundTrips = 0; roundTrips < 10; roundTrips++) await client.kv.get('b');
+  };
   /** Resolves once another member has refused the watches, and the client has had time to see that. */
   const leaveFirst = async (): Promise<void> => {
     first.loseLeader();
     await until(() => others.some(({ calls }) => (calls.get('Range') ?? 0) >= count));
-    for (let roundTrips = 0; roundTrips < 10; roundTrips++) await client.kv.get('b');
+    await settle();
     await until(() => watches.every(({ stale, done }) => stale || done));
   };
-  return { first, others, tokens, client, watch, watches, responses, values, put, leaveFirst };
+  return { first, others, tokens, client, watch, watches, responses, values, put, settle, leaveFirst };
 }
 
 for (const issuesJwts of [false, true]) {
@@ -72,11 +77,8 @@ test('moving watches whose tokens are all rejected share their logins', async (t
   assert.ok(logins() - before < watches.length, `${logins() - before} logins`);
 });
 
-test('a watch keeps its stream when the expired JWT of a returned one is rejected there', async (t) => {
-  const { first, others, tokens, client, watch, leaveFirst } = await setUp(t, {
-    hasAuth: true,
-    issuesJwts: true,
-  });
+test('a returned watch whose JWT is rejected keeps its place, and its neighbor keeps its stream', async (t) => {
+  const { first, others, tokens, client, watch, values, put, settle, leaveFirst } = await setUp(t, WITH_JWTS);
   await leaveFirst();
   const later = client.watch({ key: Buffer.from('b') }, { onResponse: () => {} });
   await until(() => later.created);
@@ -84,17 +86,67 @@ test('a watch keeps its stream when the expired JWT of a returned one is rejecte
   const [stream] = streams();
   tokens?.clear();
   first.store.put(Buffer.from('c'), Buffer.from('1'));
-  await until(() => watch.done || !streams().includes(stream!));
+  await until(() => streams().some((one) => one !== stream));
+  await settle();
+  put('1');
+  await until(() => values().length > 0 || watch.done);
+  assert.deepEqual(values(), ['1'], watch.error?.message);
   assert.ok(streams().includes(stream!));
 });
 
+test('a returned watch keeps its place when two JWTs in a row are rejected', async (t) => {
+  const { first, others, tokens, watch, values, put, settle, leaveFirst } = await setUp(t, WITH_JWTS);
+  await leaveFirst();
+  const seen = new Set(others.flatMap(({ store }) => [...store.streams.keys()]));
+  for (const { store } of others) {
+    const range = store.range.bind(store);
+    // The watch reads before it is created, so the second stream's token expires just too early.
+    store.range = (request) => {
+      const before = seen.size;
+      for (const stream of store.streams.keys()) seen.add(stream);
+      if (before === 1 && seen.size === 2) tokens?.clear();
+      return range(request);
+    };
+  }
+  tokens?.clear();
+  first.store.put(Buffer.from('c'), Buffer.from('1'));
+  await until(() => seen.size === 3);
+  await settle();
+  put('1');
+  await until(() => values().length > 0 || watch.done);
+  assert.deepEqual(values(), ['1'], watch.error?.message);
+});
+
+test('a returned watch that has changed streams for its JWT resumes there, or ends with its cancellation', async (t) => {
+  for (const end of ['resume', 'cancel']) {
+    const { first, others, tokens, client, watch, values, settle, leaveFirst } = await setUp(t, WITH_JWTS);
+    await leaveFirst();
+    const streams = () => others.flatMap(({ store }) => [...store.streams.keys()]);
+    const [stream] = streams();
+    tokens?.clear();
+    first.store.put(Buffer.from('c'), Buffer.from('1'));
+    await until(() => streams().some((one) => one !== stream));
+    await settle();
+    assert.equal(first.store.streams.size, 1);
+    if (end === 'cancel') watch.cancel();
+    else {
+      for (const { store } of others) store.compacted = 0;
+      first.breakStreams();
+      await client.kv.put('a', '1');
+      await until(() => values().length > 0 || watch.done);
+      assert.deepEqual(values(), ['1'], watch.error?.message);
+    }
+    await until(() => first.store.streams.size === 0);
+  }
+});
+
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
-  const { others, client, watch, values, put, leaveFirst } = await setUp(t);
+  const { others, watch, values, put, settle, leaveFirst } = await setUp(t);
   await leaveFirst();
   const [second, third] = others[0].store.streams.size > 0 ? others : [others[1], others[0]];
   second.loseLeader();
   await until(() => third.store.streams.size > 0 || watch.done);
-  for (let roundTrips = 0; roundTrips < 10; roundTrips++) await client.kv.get('b');
+  await settle();
   put('1');
   await until(() => values().length > 0 || watch.done);
   assert.deepEqual(values(), ['1'], watch.error?.message);

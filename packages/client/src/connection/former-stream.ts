@@ -10,7 +10,7 @@ import type { Watch } from './watch.ts';
 import { recordProgress, setStale } from './watch-responses.ts';
 import type { WatchStream } from './watch-stream.ts';
 
-interface Hub {
+export interface Hub {
   deliver(watch: Watch, response: WatchResponse): void;
   /** Creates the watch on the hub's present stream. */
   resume(watch: Watch): void;
@@ -20,6 +20,8 @@ interface Hub {
 export type Stay = 'advance' | 'end';
 
 interface Place {
+  /** The hub that runs the watch. */
+  hub: Hub;
   /** The revision at which the watch has last tried to resume elsewhere. */
   readonly nextRevision: number;
   /** The responses that have arrived for it here since then. Undefined once it is back. */
@@ -30,7 +32,6 @@ interface Place {
 
 export class FormerStream {
   readonly #stream: WatchStream;
-  readonly #hub: Hub;
   readonly #places = new Map<Watch, Place>();
   /** The watches that the application has requested progress for. */
   readonly #awaitProgress = new WeakSet<Watch>();
@@ -40,8 +41,7 @@ export class FormerStream {
 
   constructor(stream: WatchStream, hub: Hub) {
     this.#stream = stream;
-    this.#hub = hub;
-    for (const watch of stream.byId.values()) this.#depart(watch);
+    for (const watch of stream.byId.values()) this.#depart(watch, hub);
     stream.call.onMessage = (message) =>
       this.#onResponse(WatchResponse.decode(Buffer.from(message)), message.length);
     stream.call.onEnd = () => this.close();
@@ -70,9 +70,15 @@ export class FormerStream {
     place.missed = undefined;
     place.until = until;
     setStale(watch, true);
-    for (const response of missed) if (this.serves(watch)) this.#hub.deliver(watch, response);
+    for (const response of missed) if (this.serves(watch)) place.hub.deliver(watch, response);
     // An idle watch may lag by a progress interval, and the member's own revision may not be compacted yet.
     this.#pollProgress();
+  }
+
+  /** The watch keeps its place when it moves to another hub. */
+  handOver(watch: Watch, hub: Hub): void {
+    const place = this.#places.get(watch);
+    if (place !== undefined) place.hub = hub;
   }
 
   /** The watch receives the next progress response while it is back. */
@@ -88,16 +94,16 @@ export class FormerStream {
 
   /** The watches that are back resume elsewhere for good. */
   close(): void {
-    const returned = [...this.#places.keys()].filter((watch) => this.serves(watch));
+    const returned = [...this.#places].filter(([watch]) => this.serves(watch));
     this.#places.clear();
     this.#stream.byId.clear();
     this.#timer.cancel();
     this.#stream.close();
-    for (const watch of returned) this.#hub.resume(watch);
+    for (const [watch, { hub }] of returned) hub.resume(watch);
   }
 
-  #depart(watch: Watch): void {
-    this.#places.set(watch, { nextRevision: watch.nextRevision, missed: [], missedBytes: 0 });
+  #depart(watch: Watch, hub: Hub): void {
+    this.#places.set(watch, { hub, nextRevision: watch.nextRevision, missed: [], missedBytes: 0 });
   }
 
   #onResponse(response: WatchResponse, bytes: number): void {
@@ -109,7 +115,7 @@ export class FormerStream {
     }
     const place = this.#places.get(watch);
     if (place === undefined) return;
-    if (place.missed === undefined) this.#hub.deliver(watch, response);
+    if (place.missed === undefined) place.hub.deliver(watch, response);
     else if (place.missedBytes > MAX_WATCH_BUFFER_BYTES) this.release(watch);
     else {
       place.missed.push(response);
@@ -119,9 +125,9 @@ export class FormerStream {
 
   #onProgress(response: WatchResponse): void {
     this.#isPolling = false;
-    for (const watch of this.#places.keys()) {
+    for (const [watch, { hub }] of this.#places) {
       if (!this.serves(watch)) continue;
-      if (this.#awaitProgress.delete(watch)) this.#hub.deliver(watch, response);
+      if (this.#awaitProgress.delete(watch)) hub.deliver(watch, response);
       else recordProgress(watch, response);
     }
     this.#review();
@@ -129,12 +135,12 @@ export class FormerStream {
 
   /** A watch that has advanced elsewhere needs no place here, and one that has advanced here tries the other members again. */
   #review(): void {
-    for (const [watch, { nextRevision, until }] of this.#places) {
+    for (const [watch, { hub, nextRevision, until }] of this.#places) {
       if (watch.nextRevision === nextRevision || until === 'end') continue;
       if (!this.serves(watch)) this.release(watch);
       else {
-        this.#depart(watch);
-        this.#hub.resume(watch);
+        this.#depart(watch, hub);
+        hub.resume(watch);
       }
     }
   }

@@ -14,7 +14,7 @@ import {
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
 import type { Move } from './connection.ts';
-import { FormerStream, type Stay } from './former-stream.ts';
+import { FormerStream, type Hub, type Stay } from './former-stream.ts';
 import { isOverload, isTransient, ROLLED_BACK } from './request-error.ts';
 import { isEndedBy, notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
@@ -49,8 +49,8 @@ const TRANSITIONS: Readonly<Record<State, Partial<Record<Event, State>>>> = {
 
 interface HubOptions {
   readonly requireLeader: boolean;
-  /** Hands over a watch that needs a stream with a new token. */
-  readonly onStaleToken: (watch: Watch, hub: WatchHub) => void;
+  /** Hands over a watch that needs a stream with a new token, with the stream that it can go back to. */
+  readonly onStaleToken: (watch: Watch, hub: WatchHub, former?: FormerStream) => void;
 }
 
 /** Consecutive rejections of a watch's token, across streams. */
@@ -64,6 +64,10 @@ export class WatchHub {
   #stream: WatchStream | undefined;
   /** The stream that each watch has left last. Its place there may have ended since. */
   readonly #formers = new Map<Watch, FormerStream>();
+  readonly #forFormers: Hub = {
+    deliver: (watch, response) => this.#deliver(watch, response),
+    resume: (watch) => this.#stream && this.#resume(this.#stream, watch),
+  };
   /** Defined in the state `backoff`. */
   #retryTimer: NodeJS.Timeout | undefined;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
@@ -90,8 +94,12 @@ export class WatchHub {
   }
 
   /** Starts or resumes a watch on this stream. */
-  add(watch: Watch): void {
+  add(watch: Watch, former?: FormerStream): void {
     this.#watches.add(watch);
+    if (former !== undefined) {
+      this.#formers.set(watch, former);
+      former.handOver(watch, this.#forFormers);
+    }
     this.#holdProcess();
     if (this.#stream !== undefined) this.#resume(this.#stream, watch);
     else this.#open();
@@ -192,10 +200,7 @@ export class WatchHub {
   #keepAsFormer(stream: WatchStream): void {
     // Keeps `#drop` from closing it.
     this.#stream = undefined;
-    const former = new FormerStream(stream, {
-      deliver: (watch, response) => this.#deliver(watch, response),
-      resume: (watch) => this.#stream && this.#resume(this.#stream, watch),
-    });
+    const former = new FormerStream(stream, this.#forFormers);
     for (const watch of stream.byId.values()) {
       this.#formers.get(watch)?.release(watch);
       this.#formers.set(watch, former);
@@ -383,18 +388,13 @@ export class WatchHub {
     const count = staleTokens.get(watch) ?? 0;
     if (this.#stream === undefined || count >= MAX_LOGINS) return false;
     if (!this.#caller.discardStaleToken(this.#stream.call, reasonOf(response))) return false;
-    // From another hub, the watch could not go back to its former stream. So the present one is replaced once, if none depends on it.
-    const canGoBack = (one: Watch): boolean => this.#formers.get(one)?.canTakeBack(one) === true;
-    if (count === 0 && canGoBack(watch) && this.#stream.byId.values().every(canGoBack)) {
-      for (const each of this.#watches) staleTokens.set(each, staleTokens.get(each) ?? 1);
-      this.#drop();
-      this.#open();
-      return true;
-    }
     staleTokens.set(watch, count + 1);
+    const former = this.#formers.get(watch);
+    // The watch takes its place along, unless it is the former stream that has canceled it.
+    if (former?.serves(watch) === false) this.#formers.delete(watch);
     this.#remove(watch);
     if (this.isEmpty) this.#drop();
-    this.#options.onStaleToken(watch, this);
+    this.#options.onStaleToken(watch, this, former);
     return true;
   }
 

@@ -6,6 +6,7 @@
 import { type MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { Caller } from './caller.ts';
 import type { Move } from './connection.ts';
+import type { FormerStream } from './former-stream.ts';
 import { Watch, type WatchOptions } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
@@ -16,7 +17,10 @@ export class WatchPool {
 
   constructor(caller: Caller, { requireLeader }: { readonly requireLeader: boolean }) {
     this.#createHub = () =>
-      new WatchHub(caller, { requireLeader, onStaleToken: (watch, hub) => this.#move(watch, hub) });
+      new WatchHub(caller, {
+        requireLeader,
+        onStaleToken: (watch, hub, former) => this.#move(watch, hub, former),
+      });
     this.#hubs = [this.#createHub()];
   }
 
@@ -42,8 +46,8 @@ export class WatchPool {
     for (const hub of this.#hubs) hub.close();
   }
 
-  #move(watch: Watch, from: WatchHub): void {
+  #move(watch: Watch, from: WatchHub, former?: FormerStream): void {
     if (from === this.#hubs[0]) this.#hubs = [this.#createHub(), ...this.#hubs.filter((hub) => !hub.isEmpty)];
-    this.#hubs[0].add(watch);
+    this.#hubs[0].add(watch, former);
   }
 }
