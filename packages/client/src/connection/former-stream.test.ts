@@ -140,6 +140,55 @@ test('a returned watch that has changed streams for its JWT resumes there, or en
   }
 });
 
+test('returned watches of two streams each resume on their own', async (t) => {
+  const { first, others, tokens, client, watch, values, settle, leaveFirst } = await setUp(t, WITH_JWTS);
+  const events: number[] = [];
+  // It does not advance with the other, so only that one is rejected.
+  const neighbor = client.watch(
+    { key: Buffer.from('a'), startRevision: 10 },
+    { onResponse: (response) => void events.push(response.events.length) },
+  );
+  await until(() => neighbor.created);
+  await leaveFirst();
+  const streams = () => others.flatMap(({ store }) => [...store.streams.values()]);
+  const oldTokens = [...tokens!];
+  tokens?.clear();
+  first.store.put(Buffer.from('c'), Buffer.from('1'));
+  await until(() => streams().length === 2);
+  await settle();
+  for (const token of oldTokens) tokens?.add(token);
+  for (const { store } of others) store.compacted = 0;
+  first.breakStreams();
+  await until(() => !watch.stale && !neighbor.stale);
+  assert.deepEqual(
+    streams().map(({ size }) => size),
+    [1, 1],
+  );
+  await client.kv.put('a', '1');
+  await settle();
+  assert.deepEqual([values(), events], [['1'], [1]]);
+});
+
+test('a request for progress follows a watch whose JWT is rejected', async (t) => {
+  const { first, others, tokens, client, responses } = await setUp(t, WITH_JWTS);
+  let hasAsked = false;
+  for (const { store } of others) {
+    Object.assign(store, { revision: 1, compacted: 0 });
+    const range = store.range.bind(store);
+    store.range = (request) => {
+      if (!hasAsked && store.streams.size > 0) {
+        hasAsked = true;
+        tokens?.clear();
+        client.requestProgress();
+      }
+      return range(request);
+    };
+  }
+  first.loseLeader();
+  await until(() => responses.length > 0);
+  assert.deepEqual([responses[0]?.header?.revision, responses[0]?.canceled], [1, false]);
+});
+
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
   const { others, watch, values, put, settle, leaveFirst } = await setUp(t);
   await leaveFirst();

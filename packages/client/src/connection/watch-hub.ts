@@ -47,10 +47,17 @@ const TRANSITIONS: Readonly<Record<State, Partial<Record<Event, State>>>> = {
   closed: {},
 };
 
+/** What a watch takes along to another hub. */
+export interface Handover {
+  /** The stream that it can go back to. */
+  readonly former: FormerStream | undefined;
+  readonly awaitsProgress: boolean;
+}
+
 interface HubOptions {
   readonly requireLeader: boolean;
-  /** Hands over a watch that needs a stream with a new token, with the stream that it can go back to. */
-  readonly onStaleToken: (watch: Watch, hub: WatchHub, former?: FormerStream) => void;
+  /** Hands over a watch that needs a stream with a new token. */
+  readonly onStaleToken: (watch: Watch, hub: WatchHub, handover: Handover) => void;
 }
 
 /** Consecutive rejections of a watch's token, across streams. */
@@ -94,11 +101,12 @@ export class WatchHub {
   }
 
   /** Starts or resumes a watch on this stream. */
-  add(watch: Watch, former?: FormerStream): void {
+  add(watch: Watch, handover?: Handover): void {
     this.#watches.add(watch);
-    if (former !== undefined) {
-      this.#formers.set(watch, former);
-      former.handOver(watch, this.#forFormers);
+    if (handover?.awaitsProgress) this.#progressRequester = 'application';
+    if (handover?.former !== undefined) {
+      this.#formers.set(watch, handover.former);
+      handover.former.handOver(watch, this.#forFormers);
     }
     this.#holdProcess();
     if (this.#stream !== undefined) this.#resume(this.#stream, watch);
@@ -390,11 +398,12 @@ export class WatchHub {
     if (!this.#caller.discardStaleToken(this.#stream.call, reasonOf(response))) return false;
     staleTokens.set(watch, count + 1);
     const former = this.#formers.get(watch);
+    const awaitsProgress = this.#progressRequester === 'application';
     // The watch takes its place along, unless it is the former stream that has canceled it.
     if (former?.serves(watch) === false) this.#formers.delete(watch);
     this.#remove(watch);
     if (this.isEmpty) this.#drop();
-    this.#options.onStaleToken(watch, this, former);
+    this.#options.onStaleToken(watch, this, { former, awaitsProgress });
     return true;
   }
 

@@ -6,9 +6,8 @@
 import { type MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { Caller } from './caller.ts';
 import type { Move } from './connection.ts';
-import type { FormerStream } from './former-stream.ts';
 import { Watch, type WatchOptions } from './watch.ts';
-import { WatchHub } from './watch-hub.ts';
+import { type Handover, WatchHub } from './watch-hub.ts';
 
 export class WatchPool {
   readonly #createHub: () => WatchHub;
@@ -19,7 +18,7 @@ export class WatchPool {
     this.#createHub = () =>
       new WatchHub(caller, {
         requireLeader,
-        onStaleToken: (watch, hub, former) => this.#move(watch, hub, former),
+        onStaleToken: (watch, hub, handover) => this.#move(watch, hub, handover),
       });
     this.#hubs = [this.#createHub()];
   }
@@ -46,8 +45,8 @@ export class WatchPool {
     for (const hub of this.#hubs) hub.close();
   }
 
-  #move(watch: Watch, from: WatchHub, former?: FormerStream): void {
+  #move(watch: Watch, from: WatchHub, handover: Handover): void {
     if (from === this.#hubs[0]) this.#hubs = [this.#createHub(), ...this.#hubs.filter((hub) => !hub.isEmpty)];
-    this.#hubs[0].add(watch, former);
+    this.#hubs[0].add(watch, handover);
   }
 }
