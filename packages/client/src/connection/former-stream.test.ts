@@ -169,6 +169,16 @@ test('returned watches of two streams each resume on their own', async (t) => {
   assert.deepEqual([values(), events], [['1'], [1]]);
 });
 
+test('a watch whose JWT is rejected gets no progress that nobody has requested', async (t) => {
+  const { first, others, tokens, responses, settle } = await setUp(t, WITH_JWTS);
+  for (const { store } of others) Object.assign(store, { revision: 1, compacted: 0 });
+  tokens?.clear();
+  first.loseLeader();
+  await until(() => others.some(({ progressRequests }) => progressRequests > 0));
+  await settle();
+  assert.deepEqual(responses, []);
+});
+
 test('a request for progress follows a watch whose JWT is rejected', async (t) => {
   const { first, others, tokens, client, responses } = await setUp(t, WITH_JWTS);
   let hasAsked = false;
