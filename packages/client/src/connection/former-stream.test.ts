@@ -199,6 +199,30 @@ test('a request for progress follows a watch whose JWT is rejected', async (t) =
   assert.deepEqual([responses[0]?.header?.revision, responses[0]?.canceled], [1, false]);
 });
 
+test('a watch gets progress after a neighbor has ended as compacted', async (t) => {
+  const { first, client, responses } = await setUp(t);
+  Object.assign(first.store, { revision: 50, compacted: 40 });
+  const neighbor = client.watch({ key: Buffer.from('b'), startRevision: 1 }, { onResponse: () => {} });
+  await until(() => neighbor.done);
+  client.requestProgress();
+  await until(() => responses.length > 0);
+  assert.deepEqual([responses[0]?.header?.revision, responses[0]?.canceled], [50, false]);
+});
+
+test('a watch gets progress after a neighbor has returned to its former stream', async (t) => {
+  const { client, watch, leaveFirst } = await setUp(t);
+  await leaveFirst();
+  const revisions: number[] = [];
+  const later = client.watch(
+    { key: Buffer.from('b') },
+    { onResponse: ({ header }) => void revisions.push(header!.revision) },
+  );
+  await until(() => later.created);
+  client.requestProgress();
+  await until(() => revisions.length > 0);
+  assert.deepEqual([revisions, watch.done], [[50], false]);
+});
+
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
   const { others, watch, values, put, settle, leaveFirst } = await setUp(t);
   await leaveFirst();

@@ -4,7 +4,7 @@
  * has advanced on another one, and takes back those that cannot resume there.
  */
 import { systemClock, type Timer } from '@quorate/base';
-import { WatchResponse } from '@quorate/proto';
+import type { WatchResponse } from '@quorate/proto';
 import { COMPACTED_WATCH_WAIT_MS, MAX_WATCH_BUFFER_BYTES } from '../common/limits.ts';
 import type { Watch } from './watch.ts';
 import { recordProgress, setStale } from './watch-responses.ts';
@@ -42,8 +42,7 @@ export class FormerStream {
   constructor(stream: WatchStream, hub: Hub) {
     this.#stream = stream;
     for (const watch of stream.byId.values()) this.#depart(watch, hub);
-    stream.call.onMessage = (message) =>
-      this.#onResponse(WatchResponse.decode(Buffer.from(message)), message.length);
+    stream.call.onMessage = (message) => this.#onResponse(stream.receive(message), message.length);
     stream.call.onEnd = () => this.close();
     stream.onTick = () => {
       // Go etcd ignores a request while a watch is catching up.

@@ -189,8 +189,7 @@ export class WatchHub {
     });
     this.#stream = stream;
     call.onMessage = (message) => {
-      // Events are kept by their receivers, and the message is a view of the receive buffer.
-      if (this.#stream === stream) this.#onResponse(stream, WatchResponse.decode(Buffer.from(message)));
+      if (this.#stream === stream) this.#onResponse(stream, stream.receive(message));
     };
     call.onEnd = (status) => this.#onEnd(stream, status);
     for (const watch of this.#watches) this.#resume(stream, watch);

@@ -1,6 +1,6 @@
 /** One gRPC stream of a `WatchHub`, with everything that is discarded when the stream is. */
 import { systemClock, type Timer } from '@quorate/base';
-import { WatchCancelRequest, WatchProgressRequest, WatchRequest } from '@quorate/proto';
+import { WatchCancelRequest, WatchProgressRequest, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { ClientStream, GrpcError } from '@quorate/wire';
 import { WATCH_PROGRESS_INTERVAL_MS } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
@@ -59,6 +59,14 @@ export class WatchStream {
     // After a failover, the response came from another member.
     this.#hasOrderedProgress = this.#caller.isLeftBehind(this.call) ? undefined : isOrdered;
     if (this.hasOrderedProgress) onOrdered();
+  }
+
+  /** Decodes a response. Go etcd keeps a compacted watch until it is canceled, and meanwhile reports no progress on the stream. */
+  receive(message: Uint8Array): WatchResponse {
+    // Events are kept by their receivers, and the message is a view of the receive buffer.
+    const response = WatchResponse.decode(Buffer.from(message));
+    if (response.compactRevision > 0) this.sendCancel(response.watchId);
+    return response;
   }
 
   send(request: Partial<WatchRequest>): void {

@@ -325,6 +325,8 @@ export class FakeMember {
     const { store } = this;
     const watches = new Map<number, ActiveWatch>();
     store.streams.set(stream, watches);
+    // Go etcd keeps these until they are canceled, and meanwhile ignores requests for progress.
+    const compacted = new Set<number>();
     let nextId = 0;
     const send = (response: Partial<WatchResponse>): void => {
       stream.send(WatchResponse.encode(WatchResponse.create({ header: store.header(), ...response })));
@@ -334,6 +336,7 @@ export class FakeMember {
       send({ watchId: id, created: true });
       if (startRevision !== 0 && startRevision <= store.compacted) {
         send({ watchId: id, canceled: true, compactRevision: store.compacted });
+        compacted.add(id);
         return;
       }
       watches.set(id, watch);
@@ -347,9 +350,12 @@ export class FakeMember {
       const { createRequest, cancelRequest, progressRequest } = WatchRequest.decode(Buffer.from(message));
       if (progressRequest !== undefined) {
         this.progressRequests++;
-        send({ watchId: -1 });
+        if (compacted.size === 0) send({ watchId: -1 });
       }
-      if (cancelRequest !== undefined && watches.delete(cancelRequest.watchId)) {
+      if (
+        cancelRequest !== undefined &&
+        (watches.delete(cancelRequest.watchId) || compacted.delete(cancelRequest.watchId))
+      ) {
         send({ watchId: cancelRequest.watchId, canceled: true });
       }
       if (createRequest === undefined) return;
