@@ -223,6 +223,24 @@ test('a watch gets progress after a neighbor has returned to its former stream',
   assert.deepEqual([revisions, watch.done], [[50], false]);
 });
 
+test('a returned watch that is compacted on its former stream too is canceled there, and ends once', async (t) => {
+  const { first, watches, responses, settle, leaveFirst } = await setUp(t, { count: 2 });
+  await leaveFirst();
+  const [[stream, running] = assert.fail()] = first.store.streams;
+  const [watchId = 0] = running.keys();
+  stream.send(WatchResponse.encode(WatchResponse.create({ watchId, canceled: true, compactRevision: 9 })));
+  await until(() => !running.has(watchId));
+  await settle();
+  assert.deepEqual(
+    responses.map(({ compactRevision }) => compactRevision),
+    [9],
+  );
+  assert.deepEqual(
+    watches.map(({ done }) => done),
+    [true, false],
+  );
+});
+
 test('a returned watch stays with its member when the client leaves a second one', async (t) => {
   const { others, watch, values, put, settle, leaveFirst } = await setUp(t);
   await leaveFirst();
