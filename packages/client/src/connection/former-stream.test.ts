@@ -45,7 +45,30 @@ async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = 
     await settle();
     await until(() => watches.every(({ stale, done }) => stale || done));
   };
-  return { first, others, tokens, client, watch, watches, responses, values, put, settle, leaveFirst };
+  const otherStreams = () => others.flatMap(({ store }) => [...store.streams.keys()]);
+  /** Expires the tokens and advances the returned watch, which then tries another member and moves to a new stream there. */
+  const rejectReturned = async (): Promise<void> => {
+    const [stream] = otherStreams();
+    tokens?.clear();
+    first.store.put(Buffer.from('c'), Buffer.from('1'));
+    await until(() => otherStreams().some((one) => one !== stream));
+    await settle();
+  };
+  return {
+    first,
+    others,
+    tokens,
+    client,
+    watch,
+    watches,
+    responses,
+    values,
+    put,
+    settle,
+    leaveFirst,
+    otherStreams,
+    rejectReturned,
+  };
 }
 
 for (const issuesJwts of [false, true]) {
@@ -60,7 +83,7 @@ for (const issuesJwts of [false, true]) {
 }
 
 test('a client whose JWT is valid does not log in when its watches move', async (t) => {
-  const { first, others, leaveFirst } = await setUp(t, { hasAuth: true, issuesJwts: true });
+  const { first, others, leaveFirst } = await setUp(t, WITH_JWTS);
   const logins = () => [first, ...others].map(({ issued }) => issued);
   const before = logins();
   await leaveFirst();
@@ -78,26 +101,25 @@ test('moving watches whose tokens are all rejected share their logins', async (t
 });
 
 test('a returned watch whose JWT is rejected keeps its place, and its neighbor keeps its stream', async (t) => {
-  const { first, others, tokens, client, watch, values, put, settle, leaveFirst } = await setUp(t, WITH_JWTS);
+  const { client, watch, values, put, leaveFirst, otherStreams, rejectReturned } = await setUp(t, WITH_JWTS);
   await leaveFirst();
   const later = client.watch({ key: Buffer.from('b') }, { onResponse: () => {} });
   await until(() => later.created);
-  const streams = () => others.flatMap(({ store }) => [...store.streams.keys()]);
-  const [stream] = streams();
-  tokens?.clear();
-  first.store.put(Buffer.from('c'), Buffer.from('1'));
-  await until(() => streams().some((one) => one !== stream));
-  await settle();
+  const [stream] = otherStreams();
+  await rejectReturned();
   put('1');
   await until(() => values().length > 0 || watch.done);
   assert.deepEqual(values(), ['1'], watch.error?.message);
-  assert.ok(streams().includes(stream!));
+  assert.ok(otherStreams().includes(stream!));
 });
 
 test('a returned watch keeps its place when two JWTs in a row are rejected', async (t) => {
-  const { first, others, tokens, watch, values, put, settle, leaveFirst } = await setUp(t, WITH_JWTS);
+  const { first, others, tokens, watch, values, put, settle, leaveFirst, otherStreams } = await setUp(
+    t,
+    WITH_JWTS,
+  );
   await leaveFirst();
-  const seen = new Set(others.flatMap(({ store }) => [...store.streams.keys()]));
+  const seen = new Set(otherStreams());
   for (const { store } of others) {
     const range = store.range.bind(store);
     // The watch reads before it is created, so the second stream's token expires just too early.
@@ -119,14 +141,9 @@ test('a returned watch keeps its place when two JWTs in a row are rejected', asy
 
 test('a returned watch that has changed streams for its JWT resumes there, or ends with its cancellation', async (t) => {
   for (const end of ['resume', 'cancel']) {
-    const { first, others, tokens, client, watch, values, settle, leaveFirst } = await setUp(t, WITH_JWTS);
+    const { first, others, client, watch, values, leaveFirst, rejectReturned } = await setUp(t, WITH_JWTS);
     await leaveFirst();
-    const streams = () => others.flatMap(({ store }) => [...store.streams.keys()]);
-    const [stream] = streams();
-    tokens?.clear();
-    first.store.put(Buffer.from('c'), Buffer.from('1'));
-    await until(() => streams().some((one) => one !== stream));
-    await settle();
+    await rejectReturned();
     assert.equal(first.store.streams.size, 1);
     if (end === 'cancel') watch.cancel();
     else {
