@@ -131,6 +131,23 @@ export class Caller {
     }
   }
 
+  /** Makes one attempt at a read, on a stream's channel and with its token. Throws NotAppliedError. */
+  async unaryBeside<Request, Response>(
+    stream: ClientStream,
+    method: MethodInfo<Request, Response>,
+    request: Request,
+    signal: AbortSignal,
+  ): Promise<Response> {
+    const { channel, metadata } = this.#streams.get(stream) as Route;
+    try {
+      return method.response.decode(
+        await channel.unary(method.path, method.request.encode(request), { metadata, signal }),
+      );
+    } catch (error) {
+      throw asNotApplied(error);
+    }
+  }
+
   /** Opens a stream on whichever endpoint is connected. Its owner reports the final status to `streamEnded`. */
   async stream(path: string, settings: CallSettings = {}): Promise<ClientStream> {
     const timeoutMs = numberOption('timeoutMs', settings.timeoutMs);

@@ -8,14 +8,17 @@ import { FakeMember } from '../testing/fake-member.ts';
 
 const WITH_JWTS = { hasAuth: true, issuesJwts: true };
 
-/** Idle watches of the key `a` on the first of three members. The others have compacted past them. */
-async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = false } = {}) {
+/** Idle watches of the key `a` on the first of three members. The others have compacted past them. A new stream does not know its member's version yet. */
+async function setUp(
+  t: TestContext,
+  { count = 1, hasAuth = false, issuesJwts = false, version = '3.7.0', isNew = false } = {},
+) {
   const members = [new FakeMember(), new FakeMember(), new FakeMember()] as const;
   const [first, ...others] = members;
   const tokens = hasAuth ? new Set<string>() : undefined;
   // Each counts its tokens from another number, so that a new token never equals an expired one.
   for (const [at, member] of members.entries())
-    await Object.assign(member, { version: '3.7.0', tokens, issuesJwts, issued: 100 * at }).start();
+    await Object.assign(member, { version, tokens, issuesJwts, issued: 100 * at }).start();
   const client = new EtcdClient({
     endpoints: members.map(({ endpoint }) => endpoint),
     healthCheckIntervalMs: 20,
@@ -30,7 +33,7 @@ async function setUp(t: TestContext, { count = 1, hasAuth = false, issuesJwts = 
   const watches = Array.from({ length: count }, () =>
     client.watch({ key: Buffer.from('a') }, { onResponse }),
   );
-  await until(() => first.progressRequests > 0 && watches.every(({ created }) => created));
+  await until(() => (isNew || first.progressRequests > 0) && watches.every(({ created }) => created));
   for (const { store } of others) Object.assign(store, { revision: 50, compacted: 50 });
   const watch = watches[0] as Watch;
   const values = (): string[] => responses.flatMap(({ events }) => events.map(({ kv }) => `${kv?.value}`));
@@ -278,6 +281,31 @@ test('a returned watch gets the progress that the application requests', async (
   assert.deepEqual([responses[0]?.header?.revision, responses[0]?.canceled], [1, false]);
 });
 
+for (const hasAuth of [false, true]) {
+  test(`a watch that returns to a new stream gets progress and advances${hasAuth ? ', also if the token has expired' : ''}`, async (t) => {
+    const { first, tokens, client, watch, responses, leaveFirst } = await setUp(t, { hasAuth, isNew: true });
+    tokens?.clear();
+    await leaveFirst();
+    client.requestProgress();
+    await until(() => responses.length > 0);
+    assert.deepEqual([responses[0]?.header?.revision, responses[0]?.canceled], [1, false]);
+    first.store.revision = 50;
+    await until(() => !watch.stale || watch.done);
+    await until(() => first.store.streams.size === 0);
+    assert.equal(watch.error, undefined);
+  });
+}
+
+for (const isNew of [false, true]) {
+  test(`an idle watch does not wait for a member without ordered progress (${isNew ? 'new' : 'old'} stream)`, async (t) => {
+    const { first, watch, settle } = await setUp(t, { version: '3.5.12', isNew: true });
+    if (!isNew) await until(() => first.calls.has('Status')).then(settle);
+    first.loseLeader();
+    await until(() => watch.done);
+    assert.deepEqual([watch.error?.message, first.progressRequests], [errors.compacted.message, 0]);
+  });
+}
+
 test('watches that return together share their progress requests, because each response costs a pass over all', async (t) => {
   const { first, leaveFirst } = await setUp(t, { count: 640 });
   await leaveFirst();
@@ -297,7 +325,7 @@ test('a watch that is refused elsewhere does not collect the events of its forme
 
 test('a returned watch that its member cancels for its token runs on one stream afterwards', async (t) => {
   const { first, others, client, watch, values, leaveFirst } = await setUp(t, { hasAuth: true });
-  client.watch({ key: Buffer.from('b'), startRevision: 100 }, { onResponse: () => {} });
+  client.watch({ key: Buffer.from('b'), startRevision: 50 }, { onResponse: () => {} });
   await until(() => [...first.store.streams.values()][0]?.size === 2);
   await leaveFirst();
   for (const { store } of others) store.compacted = 0;

@@ -1,7 +1,7 @@
 /**
  * A stream that the client has left, because its member is unhealthy or in a planned move. The next member may have compacted past
  * a watch, whereas this stream delivers every event, at the latest when its member recovers. So it stays open until each watch
- * has advanced on another one, and takes back those that cannot resume there.
+ * has caught up or advanced on another one, and takes back those that cannot resume there.
  */
 import { systemClock, type Timer } from '@quorate/base';
 import type { WatchResponse } from '@quorate/proto';
@@ -51,6 +51,8 @@ export class FormerStream {
       this.#pollProgress();
     };
     this.#timer = systemClock.setTimer(COMPACTED_WATCH_WAIT_MS, () => this.close());
+    // Without progress, an idle watch would never advance here.
+    void stream.checkVersion().then((isOrdered) => isOrdered || this.close());
   }
 
   /** Whether the watch gets its events from this stream. */

@@ -77,7 +77,8 @@ export class ChannelHealth {
   /** Tells reads and streams to continue on another channel. Writes stay, because the member may still apply them. */
   abandon(): void {
     this.#abandoned ??= new GrpcError(GrpcCode.Unavailable, `left an unhealthy member: ${this.failure}`);
-    this.#channel.close();
+    // A listener may make a last call on the channel.
     this.#monitor.evict(this.#abandoned);
+    this.#channel.close();
   }
 }

@@ -49,13 +49,28 @@ describe('a planned move', { concurrency: true }, () => {
       const { first, second, values, watchOn, failOver } = await setUp(t);
       await failOver();
       const watch = await watchOn(second, requireLeader);
-      first.store.compacted = 2;
+      Object.assign(first.store, { revision: 2, compacted: 2 });
       await until(() => watch.stale || watch.done, 3 * RETURN_AFTER_MS);
+      second.store.revision = 2;
       for (const member of [first, second]) put(member, '1');
       await until(() => !watch.stale || watch.done);
       for (const member of [first, second]) put(member, '2');
-      await until(() => second.store.streams.size === 0);
+      await until(() => second.store.streams.size === 0 && values.length > 1);
       assert.deepEqual([values, watch.error?.message], [['1', '2'], undefined]);
+    });
+  }
+
+  for (const startRevision of [0, 100]) {
+    it(`ends the old stream if nothing has been written meanwhile (startRevision: ${startRevision})`, async (t) => {
+      const { first, second, client, values, watchOn, failOver } = await setUp(t);
+      await failOver();
+      client.watch({ key: 'other', startRevision }, { onResponse: () => {} });
+      await watchOn(second, false);
+      await until(() => first.store.streams.size > 0, 3 * RETURN_AFTER_MS);
+      await until(() => second.store.streams.size === 0);
+      for (const member of [first, second]) put(member, '1');
+      await until(() => values.length > 0);
+      assert.deepEqual(values, ['1']);
     });
   }
 
@@ -76,7 +91,7 @@ describe('a planned move', { concurrency: true }, () => {
     const { first, second, watchOn, failOver } = await setUp(t);
     await failOver();
     const watch = await watchOn(second, true);
-    first.store.compacted = 2;
+    Object.assign(first.store, { revision: 2, compacted: 2 });
     await until(() => watch.stale, 3 * RETURN_AFTER_MS);
     // Hidden from `loseLeader`, the stream stays open as on a frozen member.
     second.store.streams.clear();

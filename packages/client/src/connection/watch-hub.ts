@@ -149,8 +149,7 @@ export class WatchHub {
     if (stream === undefined || nowMs - this.#lastFollowMs < FOLLOWING_PAUSE_MS) return;
     if (!this.#caller.isLeftBehind(stream.call)) return;
     this.#lastFollowMs = nowMs;
-    // Without progress, an idle watch would never advance on the old stream.
-    if (isPlanned && stream.hasOrderedProgress) this.#keepAsFormer(stream);
+    if (isPlanned) this.#keepAsFormer(stream);
     this.#drop();
     this.#open();
   }
@@ -205,6 +204,7 @@ export class WatchHub {
   }
 
   #keepAsFormer(stream: WatchStream): void {
+    if (stream.byId.size === 0) return;
     // Keeps `#drop` from closing it.
     this.#stream = undefined;
     const former = new FormerStream(stream, this.#forFormers);
@@ -212,7 +212,6 @@ export class WatchHub {
       this.#formers.get(watch)?.release(watch);
       this.#formers.set(watch, former);
     }
-    if (stream.byId.size === 0) former.close();
   }
 
   #onEnd(stream: WatchStream, status: CallStatus): void {
@@ -266,13 +265,12 @@ export class WatchHub {
   /** Keeps the resume revision of idle watches recent, so that a compaction does not fail them after a reconnect. */
   #tick(stream: WatchStream): void {
     const isStale = this.#caller.isUnhealthy(stream.call);
-    if (!isStale && stream.hasOrderedProgress) this.#pollProgress(stream);
-    else if (!isStale) void stream.checkVersion(() => this.#pollProgress(stream));
+    if (!isStale) void this.#pollProgress(stream);
     for (const watch of [...stream.byId.values()]) setStale(watch, isStale);
   }
 
-  #pollProgress(stream: WatchStream): void {
-    if (this.#stream !== stream) return;
+  async #pollProgress(stream: WatchStream): Promise<void> {
+    if (!(await stream.checkVersion()) || this.#stream !== stream) return;
     this.#progressRequester ??= 'hub';
     stream.sendProgressRequest();
   }
@@ -357,6 +355,9 @@ export class WatchHub {
     else {
       staleTokens.delete(watch);
       stream.byId.set(response.watchId, watch);
+      // A member cannot have compacted a revision that it has not reached.
+      const isCaughtUp = response.header !== undefined && response.header.revision < watch.nextRevision;
+      if (isCaughtUp) this.#formers.get(watch)?.release(watch);
       recordCreation(watch, response);
     }
   }

@@ -4,7 +4,7 @@ import { WatchCancelRequest, WatchProgressRequest, WatchRequest, WatchResponse }
 import type { ClientStream, GrpcError } from '@quorate/wire';
 import { WATCH_PROGRESS_INTERVAL_MS } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
-import { isTransient } from './request-error.ts';
+import { hasKind, isTransient } from './request-error.ts';
 import type { Watch } from './watch.ts';
 import { askForOrderedProgress } from './watch-progress.ts';
 
@@ -22,8 +22,9 @@ export class WatchStream {
   /** The watches that wait for a rollback check before they resume, and the number of loops that check them. */
   readonly rollbackChecks = { queue: [] as Watch[], running: 0 };
   onTick: () => void;
-  /** Undefined until the member has reported its version. */
-  #hasOrderedProgress: boolean | undefined;
+  #hasOrderedProgress = false;
+  #versionCheck: Promise<boolean> | undefined;
+  #endVersionCheck: AbortController | undefined;
   readonly #caller: Caller;
   readonly #stopListening: () => void;
   #tickTimer: Timer;
@@ -43,22 +44,26 @@ export class WatchStream {
 
   /** Whether the member is known to send a progress response only after all earlier events. */
   get hasOrderedProgress(): boolean {
-    return this.#hasOrderedProgress === true;
+    return this.#hasOrderedProgress;
   }
 
-  /**
-   * Asks the member for its version, and calls `onOrdered` if it has ordered progress. Does nothing if the version is known or
-   * has been requested, or if another member would respond.
-   */
-  async checkVersion(onOrdered: () => void): Promise<void> {
-    if (this.#hasOrderedProgress !== undefined || this.#caller.isLeftBehind(this.call)) return;
-    this.#hasOrderedProgress = false;
-    const isOrdered = await askForOrderedProgress(this.#caller).catch((error: unknown) =>
-      isTransient(error) ? undefined : false,
-    );
-    // After a failover, the response came from another member.
-    this.#hasOrderedProgress = this.#caller.isLeftBehind(this.call) ? undefined : isOrdered;
-    if (this.hasOrderedProgress) onOrdered();
+  /** Asks the stream's own member for its version, unless that is known. Resolves to `hasOrderedProgress`. */
+  checkVersion(): Promise<boolean> {
+    this.#endVersionCheck ??= new AbortController();
+    const { signal } = this.#endVersionCheck;
+    this.#versionCheck ??= askForOrderedProgress({
+      unary: (method, request) => this.#caller.unaryBeside(this.call, method, request, signal),
+    })
+      .catch((error: unknown) => {
+        if (isTransient(error)) this.#versionCheck = undefined;
+        // The stream's token may have expired. Only versions with ordered progress check it for this request.
+        return hasKind(error, 'staleToken');
+      })
+      .then((isOrdered) => {
+        this.#hasOrderedProgress = isOrdered;
+        return isOrdered;
+      });
+    return this.#versionCheck;
   }
 
   /** Decodes a response. Go etcd keeps a compacted watch until it is canceled, and meanwhile reports no progress on the stream. */
@@ -83,6 +88,7 @@ export class WatchStream {
 
   close(): void {
     this.#tickTimer.cancel();
+    this.#endVersionCheck?.abort();
     this.#stopListening();
     this.call.cancel();
   }
