@@ -265,12 +265,12 @@ export class WatchHub {
   /** Keeps the resume revision of idle watches recent, so that a compaction does not fail them after a reconnect. */
   #tick(stream: WatchStream): void {
     const isStale = this.#caller.isUnhealthy(stream.call);
-    if (!isStale) void this.#pollProgress(stream);
+    if (!isStale && stream.hasOrderedProgress) this.#pollProgress(stream);
+    else if (!isStale) void stream.checkVersion();
     for (const watch of [...stream.byId.values()]) setStale(watch, isStale);
   }
 
-  async #pollProgress(stream: WatchStream): Promise<void> {
-    if (!(await stream.checkVersion()) || this.#stream !== stream) return;
+  #pollProgress(stream: WatchStream): void {
     this.#progressRequester ??= 'hub';
     stream.sendProgressRequest();
   }

@@ -11,7 +11,7 @@ import { askForOrderedProgress } from './watch-progress.ts';
 interface StreamListeners {
   /** The client has left the stream's member as unhealthy. */
   readonly onAbandon: (error: GrpcError) => void;
-  /** Called once in each progress interval. */
+  /** Called once in each progress interval, and when the member turns out to have ordered progress. */
   readonly onTick: () => void;
 }
 
@@ -61,6 +61,7 @@ export class WatchStream {
       })
       .then((isOrdered) => {
         this.#hasOrderedProgress = isOrdered;
+        if (isOrdered && !signal.aborted) this.onTick();
         return isOrdered;
       });
     return this.#versionCheck;
